@@ -26,10 +26,13 @@ public record AddressRange(InetAddress network, int prefixLength) {
         network = IpLiteral.fromBytes(bytes);
     }
 
-    /** Parses {@code 10.0.0.0/24}, {@code fd00::/8} or a single address. Empty for anything else. */
+    /**
+     * Parses a network such as {@code 10.0.0.0/24} or {@code fd00::/8}, or a single address. Returns empty for any
+     * other text.
+     */
     public static Optional<AddressRange> parse(String text) {
         int slash = text.indexOf('/');
-        // A zone such as %eth0 is only valid on one host.
+        // Reject addresses with a zone such as %eth0, because a zone has no meaning on other hosts.
         Optional<InetAddress> address =
                 text.indexOf('%') < 0 ? IpLiteral.parse(slash < 0 ? text : text.substring(0, slash)) : Optional.empty();
         if (address.isEmpty()) {
@@ -45,7 +48,7 @@ public record AddressRange(InetAddress network, int prefixLength) {
                 : Optional.empty();
     }
 
-    /** Whether an address is in this range. False for an address of the other IP version. */
+    /** Returns whether an address is in this range. An IPv4 address never matches an IPv6 range, and vice versa. */
     public boolean contains(InetAddress address) {
         byte[] ours = network.getAddress();
         byte[] theirs = address.getAddress();
@@ -60,14 +63,14 @@ public record AddressRange(InetAddress network, int prefixLength) {
         return true;
     }
 
-    /** As in the configuration: {@code 10.0.0.0/24}, or {@code 10.0.0.7} for a single address. */
+    /** Returns the range in configuration syntax: {@code 10.0.0.0/24}, or {@code 10.0.0.7} for a single address. */
     @Override
     public String toString() {
         String address = network.getHostAddress();
         return prefixLength == network.getAddress().length * Byte.SIZE ? address : address + "/" + prefixLength;
     }
 
-    /** Mask for the prefix in the byte at an index. */
+    /** Returns the byte of the network mask at the given index. */
     private static int mask(int prefixLength, int index) {
         int kept = Math.max(0, Math.min(Byte.SIZE, prefixLength - index * Byte.SIZE));
         return 0xff << (Byte.SIZE - kept) & 0xff;

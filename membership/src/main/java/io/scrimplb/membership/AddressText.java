@@ -8,7 +8,7 @@ import java.net.InetSocketAddress;
 public final class AddressText {
     private AddressText() {}
 
-    /** Uses the IP address, or the name if it was not resolved. Never asks a name server. */
+    /** Formats the IP address, or the host name if it is unresolved. Never performs a DNS lookup. */
     public static String of(InetSocketAddress address) {
         InetAddress ip = address.getAddress();
         String host = ip == null ? address.getHostString() : ip.getHostAddress();

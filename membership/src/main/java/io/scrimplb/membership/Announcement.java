@@ -6,16 +6,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All applications of a backend at one moment.
+ * A snapshot of all applications that a backend offers.
  *
- * @param revision grows with every change while the backend runs; an older revision never replaces a newer one
- * @param advertiseAddress address of the applications; null for the address of the member
- * @param applications each with another {@link Application#identity}
- * @param leaving whether the backend is about to leave the cluster. Its applications may continue without it
+ * @param revision increases with every change while the backend runs; an older revision never replaces a newer revision
+ * @param advertiseAddress the address of the applications, or null to use the member's address
+ * @param applications the applications, each with a distinct {@link Application#identity}
+ * @param leaving whether the backend is about to leave the cluster. Its applications may keep running
  * @param tunnel how load balancers reach the applications
- * @param complete whether nothing was left out by accident. Then an application that the last announcement had and this one lacks was
- *     removed on purpose
- * @param programVersion of Scrimp LB on the backend, as it says itself; empty if unknown
+ * @param complete whether no application was omitted because of an error. If true, any application missing since the
+ *     previous announcement was removed deliberately
+ * @param programVersion the Scrimp LB version reported by the backend; empty if unknown
  */
 public record Announcement(
         long revision,
@@ -25,15 +25,15 @@ public record Announcement(
         TunnelMode tunnel,
         boolean complete,
         String programVersion) {
-    /** A backend without applications. */
+    /** The announcement of a backend that has no applications. */
     public static final Announcement NONE = new Announcement(0, null, List.of());
 
-    /** For a backend that stays in the cluster. */
+    /** Creates an announcement for a backend that is not leaving and uses no tunnel. */
     public Announcement(long revision, @Nullable String advertiseAddress, List<Application> applications) {
         this(revision, advertiseAddress, applications, false, TunnelMode.OFF);
     }
 
-    /** One that does not say why an application is missing. */
+    /** Creates an announcement that is not marked as complete. */
     public Announcement(
             long revision,
             @Nullable String advertiseAddress,
@@ -43,7 +43,7 @@ public record Announcement(
         this(revision, advertiseAddress, applications, leaving, tunnel, false);
     }
 
-    /** Without the version of the program. */
+    /** Creates an announcement without a program version. */
     public Announcement(
             long revision,
             @Nullable String advertiseAddress,
@@ -58,15 +58,18 @@ public record Announcement(
         applications = List.copyOf(applications);
     }
 
-    /** The same applications on another way. It stays complete only if none is missing. */
+    /**
+     * Returns a copy with a different address, application list and tunnel mode. It remains complete only if no
+     * application was dropped.
+     */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
         return new Announcement(
                 revision, address, same, leaving, mode, complete && same.size() == applications.size(), programVersion);
     }
 
     /**
-     * Returns a copy in which the creation time of each container is also given by the clock of the load balancer. The parameters are those of
-     * {@link NamedEndpoint#receivedAt}.
+     * Returns a copy that also expresses each container's creation time on the load balancer's clock. See {@link
+     * NamedEndpoint#receivedAt} for the parameters.
      */
     public Announcement receivedAt(long sentMillis, long receivedMillis) {
         List<Application> dated = new ArrayList<>(applications.size());
@@ -88,7 +91,7 @@ public record Announcement(
         return new Announcement(revision, advertiseAddress, all, leaving, tunnel, complete, programVersion);
     }
 
-    /** The same with the version of the program. */
+    /** Returns a copy with the given program version. */
     public Announcement by(String version) {
         return new Announcement(revision, advertiseAddress, applications, leaving, tunnel, complete, version);
     }

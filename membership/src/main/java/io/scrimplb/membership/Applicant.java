@@ -4,12 +4,17 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Somebody who asks a load balancer for a credential, and what the handshake has proved. Anybody can be an applicant.
+ * An untrusted client that requests a credential from a load balancer, as identified by the TLS handshake.
  *
- * @param publicKey text of the key that it has
- * @param token what its certificate says, if that is a join token's and signed with a secret that is still accepted
+ * @param publicKey the text form of the key that the client has proved it owns
+ * @param token the contents of the client's certificate, if it belongs to a join token signed with a currently accepted
+ *     secret
  */
 public record Applicant(String publicKey, Optional<Token> token) {
-    /** @param expires empty for the credential of a machine that has enrolled */
+    /**
+     * The contents of an applicant's certificate.
+     *
+     * @param expires the expiry time; empty for the credential of an enrolled machine
+     */
     public record Token(CredentialRef credential, Claims claims, Optional<Instant> expires) {}
 }

@@ -7,21 +7,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One endpoint of an application at a backend. Several with the same name are the endpoints and versions of one application.
+ * One endpoint of an application on a backend. Records with the same name are different endpoints or versions of one
+ * application.
  *
- * @param name 1 to 64 letters, digits or {@code . _ -}. A load balancer announces the applications of its tenants with their
+ * <p>A named endpoint with {@link #NO_PORT} currently has no address, for example because its container is stopped. The
+ * application keeps its routes and filters, and requests wait.
+ *
+ * @param name 1 to 64 letters, digits or {@code . _ -}. A load balancer announces its tenants' applications under
  *     qualified names, such as {@code blog@blog.example.com}
- * @param domains host names in lower case; {@code *.example.com} is allowed. Empty for any host
- * @param paths path prefixes, each starting with {@code /}; at least one
- * @param listenPort port that the load balancer should open, 1 to 65535; null if the load balancer may choose
- * @param applicationPort port of the application, 1 to 65535, or {@link #NO_PORT}
- * @param protocol how the load balancer talks to the application
- * @param version any text of 1 to 64 printable characters; null if not given
- * @param weight share of the requests relative to other endpoints, 0 to 1000
- * @param options further settings for connections to the application
- * @param branch what is behind it if a load balancer announces it to its parents; null if a backend does
- * @param endpoint null for a plain port of the backend. With {@link #NO_PORT}, the endpoint has no address at the moment, such as a
- *     container that is stopped. The application then keeps its routes and filters, and requests wait
+ * @param domains lower-case host names, which may be wildcards such as {@code *.example.com}; empty to match any host
+ * @param paths one or more path prefixes, each starting with {@code /}
+ * @param listenPort the port that the load balancer should open, 1 to 65535, or null to let it choose
+ * @param applicationPort the application's port, 1 to 65535, or {@link #NO_PORT}
+ * @param protocol the protocol between the load balancer and the application
+ * @param version 1 to 64 printable characters, or null if not specified
+ * @param weight the share of requests relative to other endpoints, 0 to 1000
+ * @param options additional settings for connections to the application
+ * @param branch the endpoints behind the announcing child load balancer; null if a backend announces the application
+ * @param endpoint the named endpoint, such as a container; null for a plain port on the backend
  */
 public record Application(
         String name,
@@ -36,16 +39,23 @@ public record Application(
         @JsonUnwrapped ApplicationOptions options,
         @Nullable Branch branch,
         @Nullable NamedEndpoint endpoint) {
-    /** The port of an application whose requests the load balancer answers itself, as its settings say. */
+    /**
+     * The port value of an application that does not listen anywhere, such as one whose requests the load balancer
+     * answers itself.
+     */
     public static final int NO_PORT = 0;
 
     /**
-     * The name of the endpoint that stands for an application while its backend has stopped it on purpose. Load balancers hold its
-     * requests, also before they know the backend's condition.
+     * The name of the placeholder endpoint that a backend announces for a deliberately stopped application. The
+     * placeholder makes load balancers queue the application's requests immediately, without waiting for the backend's
+     * separate condition report.
      */
     public static final String STOPPED = "[stopped]";
 
-    /** Stands for the domains of a {@linkplain #closed closed} application that cannot be read. RFC 6761 reserves this name. */
+    /**
+     * The domain that a {@linkplain #closed placeholder application} uses if its real domains cannot be parsed. This
+     * name is reserved by RFC 6761.
+     */
     public static final String UNKNOWN_DOMAIN = "unknown.invalid";
 
     private static final int DEFAULT_WEIGHT = 100;
@@ -71,21 +81,23 @@ public record Application(
                 null);
     }
 
-    /** Whether it listens somewhere. */
+    /** Returns whether the application listens on a port. */
     public boolean hasPort() {
         return applicationPort != NO_PORT;
     }
 
-    /** Whether it only stands for an application that is {@link #STOPPED}. */
+    /** Returns whether this is the placeholder for a {@link #STOPPED} application. */
     public boolean isStopped() {
         return endpointName().equals(STOPPED);
     }
 
     /**
-     * Returns a placeholder with only the name and the routes, which load balancers keep closed while nobody serves them. A backend
-     * announces a placeholder for each definition that it cannot use. A child announces one to its parents for each protected application.
+     * Returns a placeholder with only this application's name and routes. Load balancers answer 503 on those routes
+     * while nobody serves them, instead of passing the requests to another application. A backend announces a
+     * placeholder for each definition that it cannot use. A child load balancer announces a placeholder to its parents
+     * for each protected application.
      *
-     * @param number makes its {@link #identity} unique in an announcement
+     * @param number makes the placeholder's {@link #identity} unique within an announcement
      */
     public Application closed(int number) {
         return new Application(
@@ -102,17 +114,17 @@ public record Application(
                 NamedEndpoint.of("[closed]" + number, null).asClosed());
     }
 
-    /** Whether it was made by {@link #closed}, and so offers nothing. */
+    /** Returns whether this is a placeholder created by {@link #closed}, which serves nothing. */
     public boolean isClosed() {
         return endpoint != null && endpoint.closed();
     }
 
-    /** Whether it comes from the labels of a container. */
+    /** Returns whether the application is defined by container labels. */
     public boolean isContainer() {
         return endpoint != null && endpoint.createdMillis() != 0;
     }
 
-    /** Whether clients reach both applications in the same way: at the same port, domains and paths, and with the same protocol. */
+    /** Returns whether both applications have the same listen port, protocol, domains and paths. */
     public boolean hasRoutesOf(Application other) {
         return Objects.equals(listenPort, other.listenPort)
                 && protocol == other.protocol
@@ -120,7 +132,7 @@ public record Application(
                 && Set.copyOf(paths).equals(Set.copyOf(other.paths));
     }
 
-    /** Its own address; null for that of the backend. */
+    /** Returns the endpoint's own address, or null if it uses the backend's address. */
     public @Nullable String host() {
         return endpoint == null ? null : endpoint.host();
     }
@@ -133,22 +145,25 @@ public record Application(
         return at(applicationPort, endpoint == null ? NamedEndpoint.of(endpointName(), host) : endpoint.at(host, null));
     }
 
-    /** What tells it from the other endpoints of its application: its name, or else its port. */
+    /** Returns the name that distinguishes this endpoint within its application. It defaults to the port number. */
     public String endpointName() {
         return endpoint == null ? Integer.toString(applicationPort) : endpoint.name();
     }
 
-    /** What is unique in an announcement, and names this endpoint in a {@link BackendCondition}, such as {@code blog/8081}. */
+    /**
+     * Returns the key, such as {@code blog/8081}, that identifies this endpoint in an announcement and in a {@link
+     * BackendCondition}.
+     */
     public String identity() {
         return identity(name, endpointName());
     }
 
-    /** As {@link #identity()}. */
+    /** Builds an {@link #identity()} from an application name and an endpoint name. */
     public static String identity(String application, String endpointName) {
         return application + '/' + endpointName;
     }
 
-    /** The name of the application in an {@link #identity()}. A plain name stays as it is. */
+    /** Extracts the application name from an {@link #identity()}. A string without a slash is returned unchanged. */
     public static String nameIn(String identity) {
         int slash = identity.indexOf('/');
         return slash < 0 ? identity : identity.substring(0, slash);

@@ -5,19 +5,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Further settings for an application.
+ * Additional settings of an application.
  *
- * @param backendTls how to verify the application's certificate; null for the default. Only used if the protocol is
- *     https
- * @param proxyProtocol version of the PROXY protocol that tells the application the client's address; null for none
- * @param hsts HTTP Strict Transport Security for browsers; null for none
- * @param settings all other settings as a JSON object with the keys of the configuration, at most 8 KiB of ASCII besides
- *     the error pages; null for none. Nobody in the cluster reads them before the load balancer does, which has to check them
- * @param compatibleWith versions, or ranges of them, beside which the application's version may serve: at most 8, each of 1 to 64
- *     printable characters
- * @param content the directory or Unix socket that the member serves at the application's port; null if the application listens itself
- * @param definedIn the file or container that defines the application on its machine; empty if unknown. Only for display, since a member
- *     can claim anything
+ * @param backendTls how to verify the application's certificate, or null for the default. Used only with the https
+ *     protocol
+ * @param proxyProtocol the PROXY protocol version used to pass the client's address to the application, or null to
+ *     disable it
+ * @param hsts the HTTP Strict Transport Security policy, or null to disable it
+ * @param settings all other settings as a JSON object with configuration keys, or null. At most 8 KiB of ASCII,
+ *     excluding error pages. The cluster passes them on unparsed, so the load balancer must validate them
+ * @param compatibleWith the versions or version ranges alongside which this version may serve: at most 8, each of 1 to
+ *     64 printable characters
+ * @param content the directory or Unix socket that the member serves on the application's port, or null if the
+ *     application listens itself
+ * @param definedIn the file or container that defines the application; empty if unknown. It is unverified and used only
+ *     for display
  */
 public record ApplicationOptions(
         @Nullable BackendTls backendTls,
@@ -27,7 +29,7 @@ public record ApplicationOptions(
         List<String> compatibleWith,
         @Nullable Content content,
         String definedIn) {
-    /** All defaults. */
+    /** Options with all values at their defaults. */
     public static final ApplicationOptions NONE = new ApplicationOptions(null, null, null, null, List.of(), null, "");
 
     public ApplicationOptions {
@@ -63,11 +65,12 @@ public record ApplicationOptions(
     }
 
     /**
-     * What load balancers have to know about a directory, a Unix socket or the program behind a child in order to protect it.
+     * Describes what an application serves, so that load balancers can protect it. The content is a directory, a Unix
+     * socket, or a program that runs behind a child load balancer.
      *
-     * @param id equal for applications that serve the same directory, socket or program; does not reveal its path
-     * @param substitutes the names of the index files, and the path of the fallback; at most {@link #MAX_SUBSTITUTES}
-     * @param rewrites null unless the member is a child at which, or below which, some requests end up at another path
+     * @param id identifies the content without revealing its path. Applications with the same content have the same id
+     * @param substitutes the index file names and the fallback path; at most {@link #MAX_SUBSTITUTES}
+     * @param rewrites the path rewrites done by a child load balancer or its descendants, or null if there are none
      */
     public record Content(
             String id, List<String> substitutes, @Nullable Rewrites rewrites) {
@@ -79,10 +82,10 @@ public record ApplicationOptions(
     }
 
     /**
-     * The path prefixes that a child and the levels below it replace.
+     * The path prefix rewrites done by a child load balancer and its descendants.
      *
-     * @param replacements at most {@link Content#MAX_SUBSTITUTES}
-     * @param complete false if there are further replacements that are not listed
+     * @param replacements at most {@link Content#MAX_SUBSTITUTES} entries
+     * @param complete false if the list was truncated
      */
     public record Rewrites(List<Replacement> replacements, boolean complete) {
         public Rewrites {
@@ -90,9 +93,14 @@ public record ApplicationOptions(
         }
     }
 
-    /** @param ofAllPaths whether it moves the whole application, and not only the paths that a condition selects */
+    /**
+     * A rewrite of one path prefix.
+     *
+     * @param ofAllPaths whether the rewrite applies to the whole application rather than only to paths that match a
+     *     condition
+     */
     public record Replacement(String from, String to, boolean ofAllPaths) {
-        /** The number of characters in both paths. */
+        /** Returns the combined length of both paths. */
         public int chars() {
             return from.length() + to.length();
         }
@@ -120,7 +128,7 @@ public record ApplicationOptions(
             this.label = label;
         }
 
-        /** Name in configuration and announcements. */
+        /** Returns the name used in configuration files and announcements. */
         public String label() {
             return label;
         }

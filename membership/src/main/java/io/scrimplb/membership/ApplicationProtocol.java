@@ -12,7 +12,7 @@ public enum ApplicationProtocol {
     TCP("tcp"),
     /** Raw bytes with TLS. The load balancer routes by the server name in the ClientHello and does not decrypt. */
     TLS("tls"),
-    /** Datagrams. The load balancer routes by listen port. A TCP port with the same number is another port. */
+    /** Datagrams. The load balancer routes by listen port, independently of any TCP port with the same number. */
     UDP("udp");
 
     private final String label;
@@ -21,22 +21,24 @@ public enum ApplicationProtocol {
         this.label = label;
     }
 
-    /** Name in configuration and announcements. */
+    /** Returns the name used in configuration files and announcements. */
     public String label() {
         return label;
     }
 
-    /** Whether the load balancer reads its requests. */
+    /** Returns whether the load balancer parses the traffic as HTTP requests. */
     public boolean isHttp() {
         return this == HTTP || this == HTTPS || this == H2C;
     }
 
-    /** Whether it gets all that arrives at its listen port, so that it needs one of its own. */
+    /**
+     * Returns whether an application receives all traffic on its listen port, and therefore needs a port of its own.
+     */
     public boolean takesWholePort() {
         return this == TCP || this == UDP;
     }
 
-    /** Whether its ports are TCP ports, so that a connection shows if it is there. */
+    /** Returns whether the protocol runs over TCP, so that connecting shows whether the application is up. */
     public boolean usesTcp() {
         return this != UDP;
     }

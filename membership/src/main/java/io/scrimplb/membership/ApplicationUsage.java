@@ -4,15 +4,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one load balancer does with the endpoints that a backend has for one application.
+ * Describes how one load balancer is using a backend's endpoints of one application.
  *
- * @param waiting requests and TCP sessions that wait for an endpoint
- * @param activity changes whenever a request or session begins or ends at these endpoints
- * @param versions only in the modes {@link HoldMode#CANARY} and {@link HoldMode#SWITCH}
+ * @param waiting the number of requests and TCP sessions waiting for an endpoint
+ * @param activity a value that changes whenever a request or session begins or ends at these endpoints
+ * @param versions the state of each version; reported only in the modes {@link HoldMode#CANARY} and {@link
+ *     HoldMode#SWITCH}
  */
 public record ApplicationUsage(
         int waiting, long activity, List<OfEndpoint> endpoints, Map<String, VersionState> versions) {
-    /** Applications of one backend whose versions a load balancer tells, and whose endpoints it tries. */
+    /** A load balancer reports versions and probes endpoints for at most this many applications per backend. */
     public static final int MAX_DEPLOYS = 32;
 
     public ApplicationUsage {
@@ -21,34 +22,37 @@ public record ApplicationUsage(
         versions = Map.copyOf(versions);
     }
 
-    /** Whether an endpoint gets new requests when it is not held. */
+    /**
+     * Whether an endpoint gets new requests, assuming that its backend has not paused the application or put it to
+     * sleep.
+     */
     public enum EndpointRole {
         SERVING,
-        /** Its weight is 0. */
+        /** The endpoint has weight 0. */
         STANDBY,
-        /** Another version serves. */
+        /** The endpoint is waiting because a different version is serving. */
         WAITING,
-        /** It is no longer announced, and finishes its requests. */
+        /** The endpoint is no longer announced and is finishing its requests. */
         WITHDRAWN
     }
 
-    /** What the load balancer remembers about a version. */
+    /** The rollout state of a version at the load balancer. */
     public enum VersionState {
         CURRENT,
-        /** It has been the current one until a moment ago, and would be again if it came back. */
+        /** The version was current until recently, and would become current again if it returned. */
         RECENT,
-        /** Another version was promoted, or a person holds it. */
+        /** Another version was promoted, or an operator has put this version on hold. */
         REPLACED,
         ROLLED_BACK
     }
 
     /**
-     * One endpoint.
+     * The usage of one endpoint.
      *
-     * @param name as {@link Application#endpointName}
-     * @param works whether the load balancer has connected to it, and knows of no failure
-     * @param requests in flight, without the streams
-     * @param streams WebSockets and other connections or responses that last
+     * @param name the {@link Application#endpointName}
+     * @param works whether the load balancer has connected to the endpoint and knows of no failure
+     * @param requests the number of in-flight requests, excluding streams
+     * @param streams the number of WebSockets and other long-lived connections or responses
      */
     public record OfEndpoint(String name, EndpointRole role, boolean works, int requests, int streams) {
         public OfEndpoint {

@@ -4,12 +4,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How a backend and its applications are doing at the moment. Unlike an {@link Announcement}, it changes often, may be
- * lost, and changes no routes. Wherever it names an application, it may also name one endpoint by its {@link Application#identity()}.
+ * The current runtime state of a backend and its applications. Unlike an {@link Announcement}, it changes often, may be
+ * lost, and does not affect routes. Wherever an application name is expected, the {@link Application#identity()} of a
+ * single endpoint may be used instead.
  *
- * @param drain empty unless something drains. Load balancers answer it with a {@link DrainProgress}
- * @param notReady names of applications that do not answer the backend's own health checks, or lack their directory or socket
- * @param load load of the host; empty if unknown
+ * @param drain present while anything is draining. Load balancers respond with a {@link DrainProgress}
+ * @param notReady the applications that fail the backend's own health checks or whose directory or socket is missing
+ * @param load the host's load, if known
  */
 public record BackendCondition(Optional<DrainRequest> drain, Set<String> notReady, Optional<HostLoad> load) {
     public BackendCondition {

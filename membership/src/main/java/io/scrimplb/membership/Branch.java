@@ -5,15 +5,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is behind an application that a load balancer announces to its parents in a tree. Such a child announces each version of
- * an application by itself, at a port of its own.
+ * A summary of an application's endpoints, which a child load balancer announces to its parents. The child announces
+ * each version separately, with one port per version.
  *
- * @param path the load balancers on the longest way that the announcement came, from the lowest to the child itself; 1 to 16
- *     names of up to 80 visible characters
- * @param endpoints number of endpoints behind the child, 1 to 1,000,000
- * @param weight sum of their weights, 0 to 1,000,000,000
- * @param state that of the best of them. Only those in this state are counted
- * @param tenant what the token of the tenant behind the child allows; null if only the child's operator serves the application
+ * @param path the longest chain of load balancers that the announcement has passed through, from the lowest up to the
+ *     child; 1 to 16 names of up to 80 visible characters
+ * @param endpoints the number of endpoints behind the child, 1 to 1,000,000
+ * @param weight the sum of their weights, 0 to 1,000,000,000
+ * @param state the best state of any endpoint. Only endpoints in this state are counted
+ * @param tenant the claims of the tenant behind the child, or null if only the child's operator serves the application
  */
 public record Branch(
         List<String> path,
@@ -22,14 +22,17 @@ public record Branch(
         State state,
         @Nullable Claims tenant) {
 
-    /** How endpoints are doing, the best first. */
+    /** The health of endpoints, from best to worst. */
     public enum State {
         FIT,
-        /** Better avoided, but the application may well run. A version that waits must not take over. */
+        /**
+         * The endpoints should be avoided, but are not known to have stopped. Unlike {@code STOPPED}, this state does
+         * not let a waiting version take over.
+         */
         DOUBTED,
         STOPPED;
 
-        /** Name in announcements. */
+        /** Returns the name used in announcements. */
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -40,14 +43,17 @@ public record Branch(
     public static final int MAX_ENDPOINTS = 1_000_000;
     public static final int MAX_WEIGHT = 1_000_000_000;
 
-    /** Versions of one application that a child may announce. */
+    /** Maximum number of versions of one application that a child may announce. */
     public static final int MAX_VERSIONS = 8;
 
     public Branch {
         path = List.copyOf(path);
     }
 
-    /** How a load balancer is called in a path: its name for people, and enough of its id to tell it from all others. */
+    /**
+     * Returns the name under which a load balancer is listed in {@code path}. The name consists of the display name and
+     * enough of the id to be unique.
+     */
     public static String nameOf(Member loadBalancer) {
         String name = loadBalancer.name().replaceAll("[^A-Za-z0-9._-]", "_");
         String id = loadBalancer.id().replace("-", "");

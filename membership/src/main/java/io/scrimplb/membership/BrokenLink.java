@@ -1,9 +1,14 @@
 package io.scrimplb.membership;
 
 /**
- * A member of the view that this one cannot reach, or that cannot reach this one. Their messages pass through a third member.
+ * A cluster member whose messages are relayed by a third member, because direct communication fails in at least one
+ * direction.
  *
- * @param relay the role of that third member. A backend may be on the same machine as the member, so it proves nothing about the network
- * @param confirmed false while a member that never had a direct link may still be about to make one. That is no fault to tell a person
+ * <p>A backend can relay for a member on its own machine. Relaying by a backend therefore says less about the state of
+ * the network than relaying by a load balancer.
+ *
+ * @param relay the role of the relaying member
+ * @param confirmed false while the first direct connection may still be in progress. Report only confirmed links to the
+ *     operator
  */
 public record BrokenLink(Member member, Role relay, boolean confirmed) {}

@@ -6,15 +6,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the certificate of a member allows its applications. A token made by 'scrimp token create' always names ports,
- * 1-65535 for any, so only members with the cluster secret are {@link #UNLIMITED}.
+ * The limits that a member's certificate places on its applications.
  *
- * @param domains domains in lower case. Empty or {@code *} allows any. {@code *.example.com} allows every host below
- *     {@code example.com}, and wildcards that are equal to it or below it. If there are domains but no {@code *}, an
- *     application without a domain is not allowed, because it would answer for all
- * @param ports allowed listen ports; empty for any
- * @param addresses where the applications may run, in addition to the address of the member's connection; empty for
- *     nowhere else
+ * <p>Only members with the cluster secret are {@link #UNLIMITED}. Even an unrestricted join token differs from that
+ * value, because it lists the ports 1-65535.
+ *
+ * <p>If domains are restricted, an application without a domain is rejected, because it would match every host.
+ *
+ * @param domains the allowed domains in lower case; an empty list or {@code *} allows all. {@code *.example.com} allows
+ *     itself and every host or wildcard under {@code example.com}
+ * @param ports the allowed listen ports; empty to allow all
+ * @param addresses the addresses at which applications may run, in addition to the address of the member's connection
  */
 public record Claims(List<String> domains, List<PortRange> ports, List<AddressRange> addresses) {
     /** The domain that matches any host. */
@@ -28,30 +30,33 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
         addresses = List.copyOf(addresses);
     }
 
-    /** Claims without addresses. */
+    /** Creates claims that allow no additional addresses. */
     public Claims(List<String> domains, List<PortRange> ports) {
         this(domains, ports, List.of());
     }
 
-    /** Whether there are no limits. */
+    /** Returns whether these claims impose no limits. */
     public boolean unlimited() {
         return domains.isEmpty() && ports.isEmpty() && addresses.isEmpty();
     }
 
     /**
-     * Whether they limit neither domains nor ports. The holder then acts for the operator, as a member with the cluster
-     * secret does. Every other holder is a tenant.
+     * Returns whether neither domains nor ports are restricted. A member with an unrestricted token acts for the
+     * operator, like a member with the cluster secret. Any other token holder is a tenant.
      */
     public boolean isOperator() {
         return allowsDomain(ANY_DOMAIN) && !namesPorts();
     }
 
-    /** Whether somebody chose the ports. All ports, 1-65535, are the default of a token. */
+    /** Returns whether the ports were chosen explicitly, rather than left at the token default of 1-65535. */
     public boolean namesPorts() {
         return !ports.isEmpty() && !ports.contains(PortRange.ALL);
     }
 
-    /** Identifies the holder in quotas: empty for the operator, else the domains, or the ports if any domain is allowed. */
+    /**
+     * Returns the key under which the token holder's usage is counted in quotas. The key is empty for the operator. For
+     * a tenant, it lists the allowed domains, or the allowed ports if all domains are allowed.
+     */
     public String tenant() {
         if (isOperator()) {
             return "";
@@ -61,8 +66,8 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     }
 
     /**
-     * How specifically they allow a domain: the length of the longest wildcard that covers it, and the largest value if they
-     * list the domain itself. 0 if they do not allow it.
+     * Returns how specifically these claims match a domain: the maximum value for an exact match, otherwise the length
+     * of the longest matching wildcard, or 0 if the domain is not allowed.
      */
     public int specificity(String domain) {
         if (!domain.equals(ANY_DOMAIN) && domains.contains(domain)) {
@@ -78,46 +83,48 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     }
 
     /**
-     * Whether an application may use a domain.
+     * Returns whether an application may use a domain.
      *
-     * @param domain in lower case, {@code *.example.com}, or {@code *} for any host
+     * @param domain a lower-case host name, a wildcard such as {@code *.example.com}, or {@code *} for any host
      */
     public boolean allowsDomain(String domain) {
         return domains.isEmpty() || domains.stream().anyMatch(rule -> covers(rule, domain));
     }
 
-    /** Whether an application may use a listen port. */
+    /** Returns whether an application may use a listen port. */
     public boolean allowsPort(int port) {
         return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
     }
 
     /**
-     * Whether an application may take all connections or datagrams of a port. Beside a list of domains the port must have been named. It must
-     * not be 80 or 443 then: the clients of all domains arrive there, and so do the checks of certificate authorities.
+     * Returns whether an application may take a whole port for raw TCP or UDP.
+     *
+     * <p>A token that is limited to certain domains must list the port explicitly. Even then it cannot take port 80 or
+     * 443, where it would receive other domains' traffic, including certificate validation requests.
      */
     public boolean allowsWholePort(int port) {
         return allowsPort(port) && (allowsDomain(ANY_DOMAIN) || (namesPorts() && port != 80 && port != 443));
     }
 
     /**
-     * Whether applications may run at an address that is not the one of the member's connection. Always true without
-     * limits.
+     * Returns whether applications may run at an address other than that of the member's connection. Unlimited claims
+     * allow any address.
      */
     public boolean allowsAddress(InetAddress address) {
         return unlimited() || addresses.stream().anyMatch(range -> range.contains(address));
     }
 
     /**
-     * Whether a domain matches a pattern, by the rules for wildcard certificates.
+     * Returns whether a domain matches an exact or wildcard pattern. A wildcard matches subdomains at any depth.
      *
-     * @param rule as in {@link #domains}
-     * @param domain as in {@link #allowsDomain}
+     * @param rule an entry of {@link #domains}
+     * @param domain see {@link #allowsDomain}
      */
     public static boolean covers(String rule, String domain) {
         if (rule.equals(ANY_DOMAIN) || rule.equals(domain)) {
             return true;
         }
-        // The dot stays in the suffix, so that "notexample.com" does not match.
+        // Match "*.example.com" by the suffix ".example.com". Including the dot keeps "notexample.com" from matching.
         return rule.startsWith("*.")
                 && domain.length() > rule.length() - 1
                 && domain.endsWith(rule.substring(1))

@@ -5,11 +5,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The members of the cluster as one of them sees it. Immutable.
+ * One member's view of the cluster. Immutable.
  *
- * @param self the member that sees it
- * @param members all members including {@code self}; the first one is the coordinator
- * @param suspected ids of members that do not answer and may be removed soon
+ * @param self the local member
+ * @param members all members including {@code self}, with the coordinator first
+ * @param suspected the ids of unresponsive members that may soon be removed
  */
 public record ClusterView(Member self, List<Member> members, Set<String> suspected) {
     public ClusterView {
@@ -21,12 +21,12 @@ public record ClusterView(Member self, List<Member> members, Set<String> suspect
         return members.stream().filter(m -> m.id().equals(id)).findFirst();
     }
 
-    /** Whether there is no other member. */
+    /** Returns whether the local member is the only member. */
     public boolean alone() {
         return members.size() == 1;
     }
 
-    /** Number of members with a role. */
+    /** Returns the number of members with the given role. */
     public int count(Role role) {
         return (int) members.stream().filter(member -> member.role() == role).count();
     }

@@ -6,15 +6,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A load balancer's answer to a {@link DrainRequest}: what it still has in flight there.
+ * A load balancer's response to a {@link DrainRequest}, reporting the traffic still in flight to the backend.
  *
- * @param number of the request
- * @param inFlight requests and sessions by name of the application, only those above 0. An endpoint that the request
- *     names by its identity is counted under that. A WebSocket or a TCP session
- *     counts until it is closed
- * @param needed names of applications of a leaving backend that still get requests, because there is no other endpoint
- * @param unreachable names of load balancers that have vanished from the cluster without stopping. They may still send requests
- * @param usage for each application that the request drains or holds, by name
+ * @param number the number of the drain request
+ * @param inFlight the non-zero counts of requests and sessions, keyed by application name, or by endpoint identity if
+ *     the request used one. WebSockets and TCP sessions count until they are closed
+ * @param needed the applications of a leaving backend that still receive requests because they have no other endpoint
+ * @param unreachable the load balancers that disappeared from the cluster without stopping and may still send requests
+ * @param usage the usage of each drained or held application, keyed by name
  */
 public record DrainProgress(
         long number,

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Passes each event to several listeners in their order. If one fails, the others still get it.
+ * Forwards each event to several listeners in order. A failing listener does not affect the others.
  *
- * @param runner runs each call, and logs what it throws
+ * @param runner runs each call and logs any exception
  */
 public record EventFanOut(List<MembershipEvents> listeners, Consumer<Runnable> runner) implements MembershipEvents {
     private void toAll(Consumer<MembershipEvents> event) {

@@ -1,24 +1,27 @@
 package io.scrimplb.membership;
 
 /**
- * What a backend asks of the load balancers for an application that it deploys or lets sleep. In every mode they answer with an {@link
- * ApplicationUsage}.
+ * Specifies how load balancers treat an application while its backend is deploying it or putting it to sleep. In every
+ * mode, the load balancers send the backend an {@link ApplicationUsage} report.
  */
 public enum HoldMode {
-    /** Requests go on. The backend wants to know when the application is idle. */
+    /** Requests are routed normally. The backend wants to know when the application is idle. */
     WATCH,
-    /** Requests go on. The backend also wants to know what is decided about the versions. */
+    /** Requests are routed normally. The backend also wants to know the rollout state of each version. */
     CANARY,
-    /** As {@link #CANARY}, but the backend waits for the answers. The load balancers also try its endpoints with the weight 0. */
+    /**
+     * Like {@link #CANARY}, but the backend is waiting for the load balancers' usage reports. The load balancers also
+     * probe the backend's zero-weight endpoints.
+     */
     SWITCH,
-    /** New requests go to the endpoints of other backends, or else wait. */
+    /** New requests go to the endpoints of other backends, or wait if there are none. */
     PAUSE,
-    /** As {@link #PAUSE}. The backend starts the application when it hears that requests wait. */
+    /** Like {@link #PAUSE}, but the backend starts the application when it learns that requests are waiting. */
     SLEEP,
     /** The backend could not start the application. New requests go to other backends, or else get 503. */
     START_FAILED;
 
-    /** Whether the endpoints get no new requests. */
+    /** Returns whether this mode keeps new requests away from the backend's endpoints. */
     public boolean holds() {
         return this == PAUSE || this == SLEEP || this == START_FAILED;
     }

@@ -1,12 +1,12 @@
 package io.scrimplb.membership;
 
 /**
- * Load of a host.
+ * The CPU and memory load of a host.
  *
- * @param cpu share of all its cores that is in use, 0 to 1
- * @param cores at least 1
- * @param memoryUsedBytes at most {@code memoryBytes}
- * @param memoryBytes at least 1
+ * @param cpu the utilization across all cores, from 0 to 1
+ * @param cores the number of cores, at least 1
+ * @param memoryUsedBytes the used memory, at most {@code memoryBytes}
+ * @param memoryBytes the total memory, at least 1
  */
 public record HostLoad(double cpu, int cores, long memoryUsedBytes, long memoryBytes) {
     public HostLoad {
@@ -16,7 +16,7 @@ public record HostLoad(double cpu, int cores, long memoryUsedBytes, long memoryB
         }
     }
 
-    /** Whether all values are in their ranges. */
+    /** Returns whether all values are within their valid ranges. */
     public static boolean isValid(double cpu, int cores, long memoryUsedBytes, long memoryBytes) {
         return cpu >= 0
                 && cpu <= 1
@@ -26,7 +26,7 @@ public record HostLoad(double cpu, int cores, long memoryUsedBytes, long memoryB
                 && memoryUsedBytes <= memoryBytes;
     }
 
-    /** Share of the memory that is in use, 0 to 1. */
+    /** Returns the memory utilization, from 0 to 1. */
     public double memory() {
         return (double) memoryUsedBytes / memoryBytes;
     }

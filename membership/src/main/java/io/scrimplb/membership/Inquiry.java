@@ -1,23 +1,26 @@
 package io.scrimplb.membership;
 
 /**
- * What a member asks a load balancer about one of its applications. The answer is a {@link Placement}.
+ * A member's query to a load balancer about one of the member's applications. The response is a {@link Placement}.
  *
- * @param number the answer repeats it
+ * @param number an identifier that is echoed in the response
  */
 public record Inquiry(long number, Question question, Application application) {
     /** What the member wants to know. */
     public enum Question {
-        /** What would happen if it announced the application, in place of one with that name. */
+        /** Asks what would happen if the member announced the application, replacing any with the same name. */
         ADDING,
         /** Asks what would happen if the member stopped announcing the application and then sent {@link #REOPENING}. */
         REMOVING,
         /**
-         * Asks the load balancer to reopen the paths of an application that the member no longer announces, and to answer afterwards.
-         * The application is {@linkplain Application#closed closed} if the member knows only its name.
+         * Asks the load balancer to unblock the paths of a protected application that the member has stopped
+         * announcing. The answer describes the resulting state.
+         *
+         * <p>If the member knows only the application's name, it sends a {@linkplain Application#closed placeholder}
+         * with that name.
          */
         REOPENING,
-        /** Whether and where it is served. */
+        /** Asks whether and where the application is served. */
         SERVING
     }
 }

@@ -5,8 +5,8 @@ import java.net.InetSocketAddress;
 /**
  * A process in the cluster.
  *
- * @param id new at every start of the process, and the same on every member
- * @param name for people, such as the host name; not unique
- * @param address where other members connect to it
+ * @param id the cluster-wide identifier, which changes each time the process starts
+ * @param name a display name such as the host name; not necessarily unique
+ * @param address the address to which other members connect
  */
 public record Member(String id, String name, Role role, InetSocketAddress address) {}

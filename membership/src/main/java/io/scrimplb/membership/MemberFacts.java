@@ -5,31 +5,32 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /**
- * What the connection of a member proves about it, whatever the member says itself.
+ * Verified facts about a member. They come from the member's connection, not from its own reports.
  *
- * @param claims limits in its certificate; {@link Claims#UNLIMITED} for a member with the cluster secret, and in a
- *     cluster without a secret
- * @param address IP address at the other end of its connection: the source address if it connected, the dialled address
- *     if this member did. Never an IPv4-mapped IPv6 address, and without a zone. Empty if unknown: for example if
- *     a member with a join token was dialled at an address of this host, where the port may be forwarded
- * @param credential with which it has joined
+ * <p>If this process connected to a tenant through a local address, the tenant's address counts as unknown. The local
+ * port could be forwarded to another machine.
+ *
+ * @param claims the limits in the member's certificate; {@link Claims#UNLIMITED} if the member has the cluster secret,
+ *     or if the cluster has no secret
+ * @param address the connection's remote IP address, or empty if unknown. It is never IPv4-mapped and has no zone
+ * @param credential the credential with which the member joined
  */
 public record MemberFacts(Claims claims, Optional<InetAddress> address, CredentialRef credential) {
     public MemberFacts {
         address = address.map(seen -> IpLiteral.fromBytes(seen.getAddress()));
     }
 
-    /** Without a credential. */
+    /** Creates the facts for a member without a credential. */
     public MemberFacts(Claims claims, Optional<InetAddress> address) {
         this(claims, address, CredentialRef.NONE);
     }
 
-    /** These facts with another address. */
+    /** Returns a copy with the given address. */
     public MemberFacts at(Optional<InetAddress> other) {
         return new MemberFacts(claims, other, credential);
     }
 
-    /** These facts, with the address of the others if these have none. */
+    /** Returns these facts, taking the address from {@code others} if it is unknown here. */
     public MemberFacts orAddressOf(MemberFacts others) {
         return address.isPresent() || others.address.isEmpty() ? this : at(others.address);
     }

@@ -9,11 +9,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What a member tells the load balancers about its own machine. It holds only printable text within the limits, whoever made it.
+ * The problems on a member's machine, as reported to the load balancers. All text is sanitized and truncated on
+ * construction.
  *
- * @param problems the complete list
- * @param targets the directories and sockets that the member serves itself, by their ports
- * @param engineOutage whether the member's container engine does not answer, so that some of its containers may be unknown
+ * @param problems the complete list of problems
+ * @param targets the directories and sockets that the member serves itself, keyed by port
+ * @param engineOutage whether the member's container engine is not responding, so that some containers may be unknown
  */
 public record MemberProblems(List<Entry> problems, Map<Integer, String> targets, boolean engineOutage) {
     public static final int MAX_PROBLEMS = 20;
@@ -26,17 +27,18 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
     /** The limit for a code and for the name of a parameter. */
     private static final int MAX_CODE_CHARS = 40;
 
-    /** For all other texts. */
+    /** Maximum length of a problem's kind, name and endpoint, and of the path of a served directory or socket. */
     public static final int MAX_NAME_CHARS = 200;
 
     public static final MemberProblems NONE = new MemberProblems(List.of(), Map.of(), false);
 
     /**
-     * One problem. The receiver renders it from its own catalogue of texts.
+     * One reported problem. It has no message text, because the receiver renders the message from the problem code.
      *
-     * @param kind of what has it, such as {@code application}
-     * @param name of what has it; may be empty
-     * @param endpoint as {@link Application#endpointName}, if nothing listens there; else empty
+     * @param kind the type of the affected object, such as {@code application}
+     * @param name the name of the affected object; may be empty
+     * @param endpoint the {@link Application#endpointName} if the problem is that nothing listens at that endpoint;
+     *     otherwise empty
      * @param error whether clients get errors or something is exposed
      */
     public record Entry(
@@ -54,7 +56,10 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
             arguments = limited(arguments);
         }
 
-        /** Divides the limit among the arguments. Short values come first, and leave their unused share to longer ones. */
+        /**
+         * Truncates the arguments so that they fit into {@code MAX_ARGUMENT_CHARS} together. The space is divided
+         * evenly, and any space that short values do not need goes to the longer values.
+         */
         private static Map<String, String> limited(Map<String, String> arguments) {
             List<Map.Entry<String, String>> shortestFirst = arguments.entrySet().stream()
                     .limit(MAX_ARGUMENTS)
@@ -91,7 +96,10 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
                                 Map.Entry::getKey, one -> printable(one.getValue(), MAX_NAME_CHARS)));
     }
 
-    /** Cuts in the middle, because an error text usually ends with its reason. */
+    /**
+     * Replaces unprintable characters and shortens the text to the given length. Characters are removed from the
+     * middle, because an error message usually ends with its reason.
+     */
     private static String printable(String text, int chars) {
         String cut = text.length() > chars
                 ? text.substring(0, chars / 2) + "…" + text.substring(text.length() - chars / 2 + 1)
@@ -103,7 +111,7 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
         return safe.toString();
     }
 
-    /** Characters of all its texts. */
+    /** Returns the total length of all strings. */
     public int chars() {
         return problems.stream().mapToInt(Entry::chars).sum()
                 + targets.values().stream().mapToInt(String::length).sum();

@@ -7,105 +7,119 @@ import java.util.concurrent.Executor;
 
 /** The membership of this process in the cluster. Thread-safe. */
 public interface Membership extends MessageSender, AutoCloseable {
-    /** The current members. */
+    /** Returns the current view of the cluster. */
     ClusterView view();
 
-    /** Whether this member has joined or founded a cluster. Stays true once it is. */
+    /** Returns whether this member has joined or created a cluster. Once true, the result never changes. */
     boolean joined();
 
     /**
-     * Why this member may have missed its cluster: the seeds have not been read, or one of them may lead to a member. Only
-     * meaningful while it is alone. Does not block.
+     * Explains why this member may have failed to find its cluster. Either the seed addresses have not been read, or
+     * one of them has not been reached and might belong to another member. The result is meaningful only while this
+     * member is alone. Does not block.
      *
-     * @return one line for the operator; empty if no seed can lead to a member of this cluster
+     * @return a one-line message for the operator, or empty if no seed can belong to another member of this cluster
      */
     Optional<ClusterProblem> whyIsolated();
 
-    /** The members that this one reaches only through a third one. Does not block. */
+    /** Returns the members that are reachable only through a third member. Does not block. */
     default List<BrokenLink> brokenLinks() {
         return List.of();
     }
 
     /**
-     * Runs a task as soon as {@link #joined} is true: at once if it is already, else on a thread of the membership,
-     * which the task must not block for long.
+     * Runs a task once {@link #joined} is true. If it already is, the task runs immediately. Otherwise it runs on a
+     * membership thread and must not block for long.
      */
     void whenJoined(Runnable task);
 
     /**
-     * Announces the applications of this member to all other load balancers. Returns at once. Applications that break the
-     * rules of {@link Application} are left out and reported through {@link MembershipEvents#problemFound}.
+     * Announces this member's applications to all other load balancers, without blocking. Applications that violate the
+     * constraints of {@link Application} are omitted and reported through {@link MembershipEvents#problemFound}.
      *
-     * <p>If the announcement is different but has the revision of the last one, it gets the next revision. If it has a
-     * lower revision, it is ignored, because a newer one was faster.
+     * <p>A changed announcement that reuses the previous revision is given the next revision. An announcement with a
+     * lower revision is ignored as outdated.
      *
-     * <p>A load balancer has to announce once even without applications, because the others wait for it.
+     * <p>A load balancer must announce once even if it has no applications, because its peers wait for the
+     * announcement.
      */
     void announce(Announcement announcement);
 
     /**
-     * Tells a backend which of its applications are refused and why. Returns at once. A report may be lost, so it is
-     * repeated when the backend announces or connects again.
+     * Tells a backend which of its applications were rejected and why, without blocking. A report may be lost, so it is
+     * resent when the backend announces or reconnects.
      *
-     * @param backendId the report is dropped unless this is another member in the view
-     * @param problems the complete list each time, one line each; empty if there are none. Cut after 20 lines and after
-     *     300 characters in a line
-     * @throws IllegalStateException on a backend
+     * @param backendId the recipient; the report is dropped unless this is another member in the view
+     * @param problems the complete list of one-line problems, possibly empty. It is truncated to 20 lines of 500
+     *     characters
+     * @throws IllegalStateException if called on a backend
      */
     void report(String backendId, List<String> problems);
 
     /**
-     * Tells all load balancers how this backend is doing. Returns at once. A change of the load is sent once a second at
-     * most, and any other change immediately, but not more often than every quarter of a second. Load balancers that
-     * join later get it, too. A load balancer also gets its own condition.
+     * Sends this backend's condition to all current and future load balancers, without blocking. Load changes are sent
+     * at most once a second. Other changes are sent immediately, up to four times a second. A load balancer also
+     * receives its own condition.
      */
     void condition(BackendCondition condition);
 
-    /** Tells all load balancers, also this member if it is one, what is wrong on this machine. Returns at once. Only a change is sent. */
+    /**
+     * Reports this machine's problems to all load balancers, including this member if it is one. Only changes are sent.
+     * Does not block.
+     */
     void problems(MemberProblems problems);
 
     /**
-     * Answers the {@link DrainRequest} of a backend. Returns at once. The answer may be lost; the backend repeats its
+     * Responds to a backend's {@link DrainRequest}, without blocking. The response may be lost; the backend repeats its
      * request every second.
      *
-     * @param backendId may be this member; the answer is dropped if it is not in the view
-     * @throws IllegalStateException on a backend
+     * @param backendId the recipient, which may be this member; the response is dropped if it is not in the view
+     * @throws IllegalStateException if called on a backend
      */
     void progress(String backendId, DrainProgress progress);
 
     /**
-     * Asks a load balancer, which may be this member, what it does with an application. That changes nothing there. Returns at once. The
-     * question or the answer may be lost; see {@link MembershipEvents#placed}.
+     * Asks a load balancer, possibly this member, how it handles an application. Does not block. The response arrives
+     * through {@link MembershipEvents#placed}, but either message may be lost.
      */
     void inquire(String loadBalancerId, Inquiry inquiry);
 
-    /** Answers {@link MembershipEvents#inquired}. Returns at once. Both lists are cut as those of a {@link #report}. */
+    /**
+     * Responds to {@link MembershipEvents#inquired}, without blocking. The lists in the response are truncated as in a
+     * {@link #report}.
+     */
     void answer(String memberId, Placement placement);
 
     /**
-     * The address at which this member is connected with another one now, if the seed source names that address. It may differ from
-     * {@link Member#address}, for example on a host with IPv4 and IPv6. Other addresses prove less: a relay may be there.
+     * Returns the remote address of the current connection to another member. It may differ from {@link
+     * Member#address}, for example on a dual-stack host.
+     *
+     * <p>Returns empty if that address is not in the seed list, because it might then belong to a relay rather than to
+     * the member.
      */
     default Optional<InetAddress> seedAddress(Member other) {
         return Optional.empty();
     }
 
-    /** Empty in a cluster without a secret, where nobody can prove whose tunnel it is. */
+    /**
+     * Returns the cluster port's tunnel support. It is empty in a cluster without a secret, where tunnels cannot be
+     * authenticated.
+     */
     default Optional<TunnelPort> tunnels() {
         return Optional.empty();
     }
 
-    /** Empty in a cluster without a secret. */
+    /** Returns the cluster port's credential operations, or empty in a cluster without a secret. */
     default Optional<TrustPort> trust() {
         return Optional.empty();
     }
 
-    /** The threads that this member needs to stay in the cluster, so that a watchdog can check them. */
+    /** Returns the threads that this member needs to stay in the cluster, for a watchdog to monitor. */
     default List<Executor> threads() {
         return List.of();
     }
 
-    /** Counters since the start. */
+    /** Returns the counters accumulated since startup. */
     MembershipStats stats();
 
     /** Leaves the cluster; the others notice within milliseconds. Blocks for at most 2 s. Idempotent. */

@@ -3,66 +3,74 @@ package io.scrimplb.membership;
 import java.util.List;
 
 /**
- * Events of the cluster. Called one at a time and in order, on a thread of the membership, which an implementation must
- * not block.
+ * A listener for cluster events. Its methods are called one at a time and in order on a membership thread, and must not
+ * block.
  */
 public interface MembershipEvents {
-    /** The view changed: a member joined or left, a suspicion began or ended, or partitions merged. */
+    /** Called when a member joins or leaves, a suspicion begins or ends, or partitions merge. */
     default void viewChanged(ClusterView view) {}
 
     /**
-     * The announcement of another member in the current view, or what its connection proves, has changed. The announcement
-     * comes from the backend itself or from another load balancer.
+     * Called when the announcement or verified facts of another member in the view have changed. The announcement may
+     * have been relayed by another load balancer.
      *
-     * @param announcement as the backend sent it; may exceed the claims
-     * @param facts what its connection proves. {@link Member#address()} is only what it says itself
+     * @param announcement the announcement as the backend sent it, which may exceed its claims
+     * @param facts the facts verified by the member's connection. In contrast, {@link Member#address()} is
+     *     self-reported
      */
     default void announced(Member member, Announcement announcement, MemberFacts facts) {}
 
     /**
-     * Another load balancer sent a message; see {@link MessageSender}.
+     * Called for a message from another load balancer; see {@link MessageSender}.
      *
-     * @param from member of the current view, whose connection proved that it is a load balancer
+     * @param from the sender, an authenticated load balancer in the current view
      */
     default void received(Member from, String topic, String content) {}
 
     /**
-     * A load balancer reported problems of this backend's applications; see {@link Membership#report}.
+     * Called when a load balancer reports problems with this backend's applications; see {@link Membership#report}.
      *
-     * @param loadBalancer member of the current view, whose connection proved that it is a load balancer
-     * @param problems the complete list, one line each; empty if there are none. May be repeated without a change
+     * @param loadBalancer the sender, an authenticated load balancer in the current view
+     * @param problems the complete list of one-line problems, possibly empty. The same list may be delivered repeatedly
      */
     default void reported(Member loadBalancer, List<String> problems) {}
 
     /**
-     * A backend told this load balancer how it is doing. Called about every second for a busy backend.
+     * Called when a backend reports its condition, which a busy backend does about once a second.
      *
-     * @param backend member of the current view. Its announcement may come later
+     * @param backend a member of the current view, whose announcement may not have arrived yet
      */
     default void conditionChanged(Member backend, BackendCondition condition) {}
 
     /**
-     * A load balancer answered a {@link DrainRequest} of this backend; maybe not the last one.
+     * Called when a load balancer responds to a {@link DrainRequest} of this backend, not necessarily the latest
+     * request.
      *
-     * @param loadBalancer member of the current view, whose connection proved that it is a load balancer
+     * @param loadBalancer the sender, an authenticated load balancer in the current view
      */
     default void progressed(Member loadBalancer, DrainProgress progress) {}
 
-    /** A member of the current view, maybe this one, asks this load balancer about an application; see {@link Membership#inquire}. */
+    /**
+     * Called when a member in the view, possibly the local member, asks about an application; see {@link
+     * Membership#inquire}.
+     */
     default void inquired(Member member, Inquiry inquiry) {}
 
-    /** A load balancer has answered {@link Membership#inquire}. */
+    /** Called with a load balancer's response to {@link Membership#inquire}. */
     default void placed(Placement placement) {}
 
-    /** A member of the current view, maybe this one, has told this load balancer what is wrong on its machine. May be repeated. */
+    /**
+     * Called when a member in the view, possibly the local member, reports the problems on its machine. The same report
+     * may be delivered repeatedly.
+     */
     default void problemsChanged(Member member, MemberProblems problems) {}
 
-    /** A problem for the status page; reported once for each change. */
+    /** Called when a cluster problem appears or changes, so that it can be shown on the status page. */
     default void problemFound(ClusterProblem problem) {}
 
     /**
-     * Why this member finds no cluster or misses other members; reported once for each cause. Ends when the
-     * view contains the members that it was looking for.
+     * Called with a reason why this member cannot find its cluster or some of the other members. Each reason is
+     * reported once, and applies until the missing members appear in the view.
      */
     default void notFound(ClusterProblem problem) {
         problemFound(problem);

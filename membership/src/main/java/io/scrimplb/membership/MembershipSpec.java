@@ -4,16 +4,16 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of a member.
+ * The settings of a cluster member.
  *
- * @param clusterName only members with the same name form a cluster
- * @param memberName for people
- * @param bindAddress where to listen. Must be loopback or private if the cluster has no secret
- * @param bindPort cluster port; 0 if the system may choose
- * @param portRange how many further ports to try if {@code bindPort} is taken; 0 for none
- * @param advertiseAddress address for other members to connect to; null for the bind address
- * @param advertisePort port for other members to connect to; 0 for the bound port
- * @param applicationHeapBytes heap of a load balancer for applications; their announcements may take a part of it
+ * @param clusterName the cluster name, which must be the same on all members
+ * @param memberName the display name
+ * @param bindAddress the address to listen on; must be loopback or private if the cluster has no secret
+ * @param bindPort the cluster port, or 0 for an ephemeral port
+ * @param portRange the number of additional ports to try if {@code bindPort} is in use
+ * @param advertiseAddress the address that other members connect to, or null for the bind address
+ * @param advertisePort the port that other members connect to, or 0 for the bound port
+ * @param applicationHeapBytes a load balancer's heap budget for applications, part of which is used for announcements
  */
 public record MembershipSpec(
         String clusterName,

@@ -1,16 +1,17 @@
 package io.scrimplb.membership;
 
 /**
- * Counters since the start of this member.
+ * Counters that have accumulated since this member started.
  *
  * @param ignoredMessages messages with a version or type that this program does not know
- * @param hostileMessages messages that were malformed, exceeded a limit, or that the sender may not send
- * @param refusedFrames frames on the cluster port that were refused
+ * @param hostileMessages messages that were malformed, exceeded a limit, or were not permitted for their sender
+ * @param refusedFrames frames refused on the cluster port
  * @param refusedApplications applications that were left out of an otherwise valid announcement
- * @param refusedConnections connections on the cluster port that were refused, or closed for what arrived over them
- * @param unsentMessages messages that were dropped because there was no connection, or because the other side did not
- *     read or acknowledge
- * @param overflowedMessages received messages that were dropped because too many waited
+ * @param refusedConnections cluster port connections that were refused, or were closed because the peer sent
+ *     unacceptable data
+ * @param unsentMessages messages that were dropped because there was no connection, or because the peer was not reading
+ *     or acknowledging messages
+ * @param overflowedMessages received messages that were dropped because too many were already queued
  */
 public record MembershipStats(
         long ignoredMessages,

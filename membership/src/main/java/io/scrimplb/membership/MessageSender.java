@@ -4,15 +4,15 @@ package io.scrimplb.membership;
 @FunctionalInterface
 public interface MessageSender {
     /**
-     * Sends a message to another load balancer, over a connection that proved its id and role. The connection is encrypted
-     * if the cluster has a secret. Without a secret, anybody in the cluster's network can pretend to be a load
-     * balancer. Returns at once. The message may be lost, for example if one of the two leaves.
-     * If it matters, wait for an answer.
+     * Sends a message to another load balancer, without blocking. If the cluster has a secret, the connection is
+     * encrypted and authenticates the recipient's id and role. Without a secret, anyone on the cluster's network can
+     * impersonate a load balancer. The message may be lost, for example if either member leaves, so wait for a response
+     * if delivery matters.
      *
-     * @param loadBalancerId the message is dropped if this is not another load balancer in the view
-     * @param topic matches {@code [a-z-]{1,32}}
+     * @param loadBalancerId the recipient; the message is dropped unless this is another load balancer in the view
+     * @param topic must match {@code [a-z-]{1,32}}
      * @param content at most 65,536 characters
-     * @throws IllegalStateException on a backend
+     * @throws IllegalStateException if called on a backend
      */
     void send(String loadBalancerId, String topic, String content);
 }

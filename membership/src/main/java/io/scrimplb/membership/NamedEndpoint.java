@@ -8,16 +8,20 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An endpoint that is more than a port of its backend: it has an address of its own, or is a container.
+ * An endpoint that is a container or has its own address, as opposed to a plain port on the backend.
  *
- * @param name for people, and unique within its application: the address as it was written, or the name of the container. 1 to
+ * @param name a display name that is unique within the application: the configured address or the container name. 1 to
  *     {@link #MAX_NAME_CHARS} letters, digits or {@code . _ - : [ ]}
- * @param host an IP address; null for that of the backend. In the configuration it may also be a host name
- * @param network outside this network the address means nothing or another host, as with containers; null if it holds everywhere
- * @param createdMillis when its container was created, in ms since 1970 by the clock of its backend; 0 if it is not a container
- * @param observedMillis the same moment by the clock of the load balancer that received the announcement; 0 if it is not known
- * @param wasNew whether the container had been created only shortly before it was announced, so that {@code observedMillis} is reliable
- * @param closed whether its application is only a {@linkplain Application#closed placeholder} for routes that must stay closed
+ * @param host an IP address, or null for the backend's address. In the configuration it may also be a host name
+ * @param network the only network in which the address is meaningful, as with containers; null if the address is valid
+ *     everywhere
+ * @param createdMillis the container's creation time in epoch milliseconds by the backend's clock; 0 if the endpoint is
+ *     not a container
+ * @param observedMillis the creation time by the clock of the receiving load balancer; 0 if unknown
+ * @param wasNew whether the container was created shortly before it was announced, which makes {@code observedMillis}
+ *     reliable
+ * @param closed whether the application is only a {@linkplain Application#closed placeholder} for routes that must stay
+ *     closed
  */
 public record NamedEndpoint(
         String name,
@@ -30,12 +34,12 @@ public record NamedEndpoint(
     public static final int MAX_NAME_CHARS = 100;
 
     /**
-     * The age up to which a container counts as new. The age of an older container may be wrong, because the clock of its machine may have
-     * been set in the meantime, or may have stood still while the machine was switched off.
+     * The maximum age at which a container counts as new. Greater ages are unreliable. Since the container was created,
+     * the machine's clock may have been changed, or may have stopped while the machine was off.
      */
     private static final Duration MAX_NEW_AGE = Duration.ofMinutes(10);
 
-    /** Shortens a name that is too long, and keeps it unique. */
+    /** Creates an endpoint. An overlong name is truncated and given a hash suffix to keep it unique. */
     public static NamedEndpoint of(String name, @Nullable String host) {
         String fitting = name.length() <= MAX_NAME_CHARS
                 ? name
@@ -43,12 +47,12 @@ public record NamedEndpoint(
         return new NamedEndpoint(fitting, host, null, 0, 0, false, false);
     }
 
-    /** The same endpoint at another address. */
+    /** Returns a copy with the given host and network. */
     public NamedEndpoint at(@Nullable String otherHost, @Nullable AddressRange otherNetwork) {
         return new NamedEndpoint(name, otherHost, otherNetwork, createdMillis, observedMillis, wasNew, closed);
     }
 
-    /** The same endpoint as a container that was created at this time. */
+    /** Returns a copy marked as a container with the given creation time. */
     public NamedEndpoint withCreated(Instant created) {
         return new NamedEndpoint(name, host, network, created.toEpochMilli(), 0, false, closed);
     }
@@ -64,13 +68,14 @@ public record NamedEndpoint(
         if (createdMillis <= 0 || ageMillis < 0) {
             return new NamedEndpoint(name, host, network, createdMillis, 0, false, closed);
         }
-        // The difference is cut to whole seconds, so that a repeated announcement usually gives an equal endpoint.
+        // Truncate the offset between the two clocks to whole seconds. Otherwise, varying network delay would make
+        // every repeated announcement look like a change.
         long observed = createdMillis + (receivedMillis - sentMillis) / 1000 * 1000;
         return new NamedEndpoint(
                 name, host, network, createdMillis, observed, ageMillis <= MAX_NEW_AGE.toMillis(), closed);
     }
 
-    /** The same endpoint, marked as {@link #closed}. */
+    /** Returns a copy marked as {@link #closed}. */
     public NamedEndpoint asClosed() {
         return new NamedEndpoint(name, host, network, createdMillis, observedMillis, wasNew, true);
     }

@@ -3,21 +3,21 @@ package io.scrimplb.membership;
 import java.util.List;
 
 /**
- * What a load balancer does, or would do, with an application of a member; see {@link Membership#inquire}.
+ * Describes how a load balancer handles, or would handle, a member's application; see {@link Membership#inquire}.
  *
- * @param number that of the inquiry
- * @param urls where clients reach it; empty unless it is served
- * @param notes why it is refused, or what else a person should know, one line each
- * @param takesAway what clients would lose by the change, one line each
- * @param letsIn whether a removal would not remove the application, but let in its endpoints that were left out because of their filters
+ * @param number the number of the inquiry
+ * @param urls the URLs at which clients reach the application; empty unless it is served
+ * @param notes one-line reasons for a rejection, and other notes for the user
+ * @param takesAway one line for each thing that clients would lose through the change
+ * @param letsIn whether endpoints that are now excluded for having different filters would take over after a removal
  */
 public record Placement(
         long number, State state, List<String> urls, List<String> notes, List<String> takesAway, boolean letsIn) {
-    /** How far the application has got. */
+    /** The status of the application at the load balancer. */
     public enum State {
-        /** Nothing is in its way, but it is not served yet. */
+        /** The application has no conflicts but is not served yet. */
         FREE,
-        /** The same, but a person has to confirm what the change takes away. */
+        /** The application has no conflicts, but the user must confirm what the change removes. */
         TO_CONFIRM,
         SERVED,
         REFUSED
@@ -29,7 +29,7 @@ public record Placement(
         takesAway = List.copyOf(takesAway);
     }
 
-    /** One that takes nothing away. */
+    /** Creates a placement for a change that removes nothing. */
     public Placement(long number, State state, List<String> urls, List<String> notes) {
         this(number, state, urls, notes, List.of(), false);
     }

@@ -17,7 +17,7 @@ public record PortRange(int first, int last) {
         }
     }
 
-    /** A single port. */
+    /** Returns the range that contains only the given port. */
     public static PortRange of(int port) {
         return new PortRange(port, port);
     }
@@ -26,7 +26,7 @@ public record PortRange(int first, int last) {
         return port >= first && port <= last;
     }
 
-    /** As in the configuration: {@code 443} or {@code 8000-8999}. */
+    /** Returns the range in configuration syntax, such as {@code 443} or {@code 8000-8999}. */
     @Override
     public String toString() {
         return first == last ? Integer.toString(first) : first + "-" + last;

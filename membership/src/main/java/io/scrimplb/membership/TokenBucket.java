@@ -1,6 +1,6 @@
 package io.scrimplb.membership;
 
-/** Limits how often something may happen: a few times at once, and then at a fixed rate. Not thread-safe. */
+/** A rate limiter that allows an initial burst followed by a fixed rate. Not thread-safe. */
 public final class TokenBucket {
     private final int burst;
     private final long refillMillis;
@@ -8,8 +8,10 @@ public final class TokenBucket {
     private long filledAt = Long.MIN_VALUE;
 
     /**
-     * @param burst how often it may happen at once
-     * @param refillMillis time until it may happen once more, ms
+     * Creates a full bucket.
+     *
+     * @param burst the capacity in tokens
+     * @param refillMillis the time to regain one token, in milliseconds
      */
     public TokenBucket(int burst, long refillMillis) {
         this.burst = burst;
@@ -17,9 +19,9 @@ public final class TokenBucket {
     }
 
     /**
-     * Takes one token. Returns false if there is none.
+     * Takes a token, or returns false if none is available.
      *
-     * @param now milliseconds of any clock that does not go backwards
+     * @param now the time in milliseconds from a monotonic clock
      */
     public boolean take(long now) {
         if (filledAt == Long.MIN_VALUE) {

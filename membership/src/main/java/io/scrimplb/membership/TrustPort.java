@@ -8,35 +8,42 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
-/** What the cluster port knows and does about credentials, in a cluster with a secret. Thread-safe. */
+/** The credential operations of the cluster port, available in a cluster with a secret. Thread-safe. */
 public interface TrustPort {
     /**
-     * For a load balancer: answers machines that ask for a credential from now on.
+     * Starts accepting enrollment requests on a load balancer.
      *
-     * @param answers gets the request of a stranger. Called on the event loop, so it must not block. It has a few seconds
+     * @param answers handles an untrusted request and must complete its future within a few seconds. It is called on
+     *     the event loop and must not block
      */
     void acceptEnrollments(BiFunction<Applicant, byte[], CompletableFuture<byte[]>> answers);
 
     /**
-     * Tells that the secret may have been rotated.
+     * Sets a listener for certificates from an unknown CA, which may indicate that the secret was rotated.
      *
-     * @param listener gets the address of somebody who shows a certificate of an unknown authority, again and again while that lasts.
-     *     Called on the event loop, so it must not block
+     * @param listener called repeatedly with the address of a peer that presents such a certificate. It runs on the
+     *     event loop and must not block
      */
     void onUnknownAuthority(Consumer<InetSocketAddress> listener);
 
-    /** What a member has proved last; empty if there is no connection with it. */
+    /** Returns the credential with which a member last authenticated, or empty if it is not connected. */
     Optional<Proof> proofOf(Member member);
 
-    /** @param claims {@link Claims#UNLIMITED} for a member with the secret */
+    /**
+     * An authenticated credential and its claims.
+     *
+     * @param claims {@link Claims#UNLIMITED} for a member with the secret
+     */
     record Proof(CredentialRef credential, Claims claims) {}
 
-    /** The machines that have lately tried to join with a credential of this cluster that no longer counts. */
+    /** Returns the machines that recently tried to join with an expired or revoked credential of this cluster. */
     List<LockedOut> lockedOut();
 
     /**
-     * @param name as the machine says
-     * @param expired when its token has expired; empty if it was revoked
+     * A machine that was refused.
+     *
+     * @param name the machine's self-reported name
+     * @param expired when its token expired; empty if it was revoked
      */
     record LockedOut(CredentialRef credential, String name, String address, Optional<Instant> expired) {}
 }

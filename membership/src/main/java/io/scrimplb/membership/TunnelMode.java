@@ -2,10 +2,10 @@ package io.scrimplb.membership;
 
 /** Whether load balancers reach the applications of a backend through connections that the backend makes. */
 public enum TunnelMode {
-    /** Never: they connect to the applications. */
+    /** Load balancers always connect to the applications directly. */
     OFF,
-    /** Always. */
+    /** Load balancers always use the tunnel. */
     ON,
-    /** Each load balancer measures both ways, and chooses. */
+    /** Each load balancer probes whether it can connect directly, and uses the tunnel if it cannot. */
     AUTO
 }

@@ -6,20 +6,23 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
- * Connections from a backend to the cluster port of a load balancer that carry something else than the cluster's messages. The two sides
- * prove who they are as members do; ALPN tells the two kinds apart. Thread-safe.
+ * Supports tunnel connections from a backend to a load balancer's cluster port. Tunnels are authenticated like cluster
+ * connections and are distinguished from them by ALPN. Thread-safe.
  */
 public interface TunnelPort {
     /**
-     * For a load balancer: accepts tunnels from now on.
+     * Starts accepting tunnels on a load balancer.
      *
-     * @param taker gets the {@link #holder} that a connection has proved, and the connection: of the JDK's transport (NIO), registered with
-     *     no event loop, not reading, with TLS as its only handler. A proof does not mean that the member is in the cluster, or that its
-     *     token is still valid. Must not block
+     * @param taker called with the authenticated {@link #holder} and the channel; must not block. The channel uses the
+     *     NIO transport, is not registered with an event loop, is not reading, and has only a TLS handler.
+     *     Authentication does not imply that the member is in the cluster or that its token is still valid
      */
     void accept(BiConsumer<String, Channel> taker);
 
-    /** The id that the tunnels of a member prove. It follows from the member's key alone, and lacks the first bit, which is its role. */
+    /**
+     * Returns the id with which a member's tunnels authenticate. This is the member id with its first bit cleared. That
+     * bit encodes the member's role, whereas a tunnel is identified by the member's key alone.
+     */
     static String holder(Member member) {
         if (member.role() == Role.BACKEND) {
             return member.id();
@@ -28,9 +31,12 @@ public interface TunnelPort {
         return new UUID(id.getMostSignificantBits() & Long.MAX_VALUE, id.getLeastSignificantBits()).toString();
     }
 
-    /** For a backend: where to connect to a load balancer. That is not always the address that it advertises. */
+    /**
+     * Returns the address at which a backend should connect to a load balancer. It may differ from the advertised
+     * address.
+     */
     InetSocketAddress addressOf(Member loadBalancer);
 
-    /** For a backend: adds TLS to a channel that is about to connect. Nothing passes it unless the other side has the cluster secret. */
+    /** Adds TLS to a backend's channel before it connects. No data passes unless the peer has the cluster secret. */
     void secure(Channel channel);
 }

@@ -31,29 +31,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts endpoints aside whose answers are missing or bad, and tries all endpoints that are aside until they work again, so that no client
- * has to find out. Everything runs on one event loop, so that never too many endpoints are aside.
+ * Ejects endpoints that stop responding or return too many errors. Ejected endpoints are probed in the background until
+ * they recover, so that no client request has to serve as the test. All decisions are made on one event loop, so
+ * concurrent ejections cannot exceed the maximum percentage of ejected endpoints.
  */
 final class BackgroundTrials implements VersionProbes {
-    /** Time between two scans. There are none while all endpoints work. */
+    /** Interval between scans. No scans run while all endpoints are healthy. */
     private static final long SCAN_MILLIS = 250;
 
-    /** Trials that begin at one scan. */
+    /** Maximum number of probes started per scan. */
     private static final int MAX_TRIALS = 100;
 
-    /** Time between two scans at an endpoint that lets requests wait. Most slow requests have ended by then. */
+    /** Interval between checks of an endpoint that has stalled requests. Most slow requests finish within this time. */
     private static final long WATCH_MILLIS = 500;
 
-    /** Time for the answer to a request of the proxy, which may wait behind a client's. New requests go elsewhere meanwhile. */
+    /**
+     * How long a probe waits for a response. The timeout is generous because a busy application may have to finish a
+     * client's request before it answers the probe. New requests go to other endpoints in the meantime.
+     */
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Time for a connect. Longer for an application that is slow anyway. */
+    /** Minimum connect timeout for a probe. Applications that are usually slow get a longer timeout. */
     private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(1);
 
     private static final Duration MAX_TIMEOUT = Duration.ofSeconds(5);
     private static final int USUAL_TIMES = 4;
 
-    /** Any answer shows that an application works. */
+    /** Accepts every status code, since any response shows that the application is alive. */
     private static final List<StatusRange> ANY = List.of(new StatusRange(100, 999));
 
     private static final List<StatusRange> NO_SERVER_ERROR = List.of(new StatusRange(100, 499));
@@ -119,7 +123,7 @@ final class BackgroundTrials implements VersionProbes {
                 }
             });
         } catch (RuntimeException e) {
-            // An exception would end the scans, and no endpoint would come back any more.
+            // An uncaught exception would stop the scans, and ejected endpoints would never be restored.
             log.debug("could not probe endpoints", e);
         } catch (Error e) {
             FailFastLoops.escalate(e);
@@ -130,14 +134,17 @@ final class BackgroundTrials implements VersionProbes {
         }
     }
 
-    /** Looks after an endpoint for as long as it lets requests wait. */
+    /** Keeps checking an endpoint for as long as it has stalled requests. */
     private void watch(Upstream upstream, Endpoint endpoint) {
         if (!endpoint.state().retired() && !endpoint.state().health().stall().endWatch()) {
             loop.executor().schedule(() -> ask(upstream, endpoint), WATCH_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    /** Asks an endpoint that lets requests wait. A slow request is no fault, but an application that answers nothing is. */
+    /**
+     * Probes an endpoint that has stalled requests, to distinguish a slow request from an application that does not
+     * respond at all.
+     */
     private void ask(Upstream before, Endpoint endpoint) {
         Upstream upstream = context.snapshot().upstreams().getOrDefault(before.name(), before);
         EndpointState state = endpoint.state();
@@ -148,7 +155,8 @@ final class BackgroundTrials implements VersionProbes {
         }
         long askedNanos = loop.tick();
         request(upstream, endpoint, check(upstream), ANY, answerTimeout(), result -> {
-            // Else clients got answers meanwhile, and only the page that was asked for is slow.
+            // If clients received responses while the probe was running, the endpoint works, so ignore the result of
+            // the probe.
             if (health.stall().isStalledSince(askedNanos)) {
                 judge(upstream, endpoint, result.kind());
             }
@@ -184,7 +192,8 @@ final class BackgroundTrials implements VersionProbes {
 
     private void probe(Upstream upstream, Endpoint endpoint, Runnable answered) {
         if (endpoint.state().health().isHeld() || current.get().isUdp(upstream.name())) {
-            // It has not stopped, and must not or cannot be asked.
+            // A UDP endpoint cannot be probed, and neither can an endpoint whose application is paused or asleep.
+            // Assume that the endpoint is alive.
             answered.run();
             return;
         }
@@ -207,7 +216,7 @@ final class BackgroundTrials implements VersionProbes {
                 ANSWER_TIMEOUT.toNanos(), context.snapshot().deadlines().firstByte()));
     }
 
-    /** Puts an endpoint aside if its answers are much worse than those of the others. */
+    /** Ejects an endpoint if its error rate is much higher than that of the other endpoints. */
     private void compare(Upstream upstream, Endpoint endpoint) {
         List<OutlierDetector.Sample> others = upstream.admitted().stream()
                 .filter(other -> other.state() != endpoint.state() && other.fit())
@@ -225,7 +234,8 @@ final class BackgroundTrials implements VersionProbes {
 
     private void eject(Upstream upstream, Endpoint endpoint, EjectionReason reason) {
         EndpointHealth health = endpoint.state().health();
-        // A version that waits steps in for endpoints that answer nothing, but not for those that answer badly.
+        // Collect the endpoints that could take over this endpoint's traffic. Standby versions count only if it is
+        // unresponsive, because error responses do not trigger a switch to another version.
         List<Endpoint> others = reason == EjectionReason.ERRORS ? upstream.admitted() : upstream.endpoints();
         List<EndpointHealth> all = others.stream()
                 .filter(one -> one.weight() > 0)
@@ -245,11 +255,12 @@ final class BackgroundTrials implements VersionProbes {
         }
     }
 
-    /** Tries an endpoint that is aside in a way that can refute the reason. */
+    /** Probes an ejected endpoint. The kind of probe depends on the reason for the ejection. */
     private void tryAgain(Upstream upstream, Endpoint endpoint, EjectionState ejection) {
         if (current.get().isUdp(upstream.name())) {
-            // No datagram is harmless for every application. The next flow finds out, and the rest doubles if that
-            // fails too.
+            // A UDP endpoint cannot be probed, because no datagram is safe to send to every application. Put the
+            // endpoint back into use and let the next client test it. If the endpoint fails again, it is ejected for
+            // twice as long.
             ejection.trialPassed(loop.now());
             upstream.queue().wake(Integer.MAX_VALUE);
             return;
@@ -260,7 +271,8 @@ final class BackgroundTrials implements VersionProbes {
                 endpoint,
                 reason.unreachable() ? CONNECT : check(upstream),
                 reason == EjectionReason.ERRORS ? NO_SERVER_ERROR : ANY,
-                // No client waits for the result, and a slow page must not keep a working endpoint out of use.
+                // Give HTTP probes the long timeout, so that a working endpoint does not stay ejected just because the
+                // probed page is slow. No client waits for the result.
                 reason.unreachable() ? timeout(endpoint) : answerTimeout(),
                 result -> {
                     if (result.kind() == CheckResult.Kind.PASSED) {
@@ -272,14 +284,15 @@ final class BackgroundTrials implements VersionProbes {
                     } else {
                         ejection.trialFailed(loop.now());
                         if (result.kind() == CheckResult.Kind.REFUSED && !reason.unreachable()) {
-                            // What comes back is a new process, which has to pass its health check.
+                            // A refused connection means that the application has exited. Record the refusal, so that
+                            // the restarted application must pass its health check before it gets requests.
                             trials.failed(upstream, endpoint, Outcome.REFUSED, loop.now());
                         }
                     }
                 });
     }
 
-    /** The application's own health check, if it has one with a path. */
+    /** Returns the application's health check if it has a path, otherwise a check of the home page. */
     private static HealthCheckSpec check(Upstream upstream) {
         return upstream.commonCheck().filter(check -> check.path().isPresent()).orElse(HOME_PAGE);
     }

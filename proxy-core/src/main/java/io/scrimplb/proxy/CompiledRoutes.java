@@ -17,10 +17,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compiled routes of a spec, for each HTTP listener. Immutable; the routes of the next spec are derived from these. The
- * unit of change is a host. A host is compiled again if one of its routes, upstreams or listeners has changed. Hosts with the
- * same routes share one compiled form, so an additional name of an application needs little memory. Passthroughs are compiled
- * in the same way, as routes with the path {@code /}.
+ * The compiled routes of a spec, for each HTTP listener. Instances are immutable, and each is derived from its
+ * predecessor.
+ *
+ * <p>A host is recompiled only if one of its routes, upstreams or listeners has changed. Hosts with identical routes
+ * share one compiled form, so an additional domain needs little memory. TLS passthroughs are compiled as routes with
+ * the path {@code /}.
  */
 final class CompiledRoutes {
     /** Returns the valid routes of one host; see {@link SpecValidator#routes}. */
@@ -61,15 +63,15 @@ final class CompiledRoutes {
     }
 
     /**
-     * Compiles the next routes.
+     * Compiles the routes of the next spec.
      *
-     * @param httpListeners names of the valid listeners
-     * @param upstreams of the next spec
+     * @param httpListeners the names of the valid listeners
+     * @param upstreams the compiled upstreams of the next spec
      */
     CompiledRoutes next(List<RouteSpec> routes, Set<String> httpListeners, CompiledUpstreams upstreams) {
         Map<String, List<RouteSpec>> hosts = changedHosts(routes, httpListeners, upstreams.changed());
         Map<String, Map<String, List<RouteSpec>>> valid = new HashMap<>();
-        // The hosts of an application mostly have the same routes, which need only one check.
+        // The hosts of an application usually have identical routes, which only need to be validated once.
         Set<HostRoutes> faultless = new HashSet<>();
         SortedMap<String, List<SpecProblem>> nextProblems = new TreeMap<>(problems);
         hosts.forEach((host, ofHost) -> {
@@ -101,8 +103,8 @@ final class CompiledRoutes {
     }
 
     /**
-     * Returns the hosts to compile again, each with all its routes in the order of the spec, or an empty list if it was
-     * removed.
+     * Returns the hosts that must be recompiled. Each host maps to all its routes, in spec order. A removed host maps
+     * to an empty list.
      */
     private Map<String, List<RouteSpec>> changedHosts(
             List<RouteSpec> routes, Set<String> httpListeners, Set<String> changedUpstreams) {
@@ -110,8 +112,8 @@ final class CompiledRoutes {
         for (String host : differentHosts(wanted, routes)) {
             hosts.put(host, new ArrayList<>(1));
         }
-        // A host with a problem has fewer routes than its spec. Compile it again, so that no other host takes over its
-        // form.
+        // Treat hosts that had invalid routes as changed. The compiled routes of unchanged hosts may be reused for
+        // other hosts, and these must not be, because the invalid routes are missing from them.
         problems.keySet().forEach(host -> hosts.computeIfAbsent(host, name -> new ArrayList<>(1)));
         Set<String> changedListeners = listenersOnlyOneHas(httpListeners);
         if (!changedUpstreams.isEmpty() || !changedListeners.isEmpty()) {
@@ -133,8 +135,8 @@ final class CompiledRoutes {
     }
 
     /**
-     * Returns the hosts whose routes differ in number, content or order. Fast if the lists have the same beginning and end, as
-     * those of successive specs do.
+     * Returns the hosts whose routes differ in number, content or order. This is fast if the lists share a long prefix
+     * and suffix, as is usual for successive specs.
      */
     private static Set<String> differentHosts(List<RouteSpec> before, List<RouteSpec> after) {
         int start = 0;
@@ -160,7 +162,10 @@ final class CompiledRoutes {
         return different;
     }
 
-    /** Uses strings as keys, because a hash map of strings stays fast even if somebody chooses names with the same hash. */
+    /**
+     * Groups routes by host. String keys keep the hash map fast even if an attacker chooses names with colliding
+     * hashes.
+     */
     private static Map<String, List<RouteSpec>> byHost(List<RouteSpec> routes) {
         Map<String, List<RouteSpec>> hosts = new HashMap<>();
         for (RouteSpec route : routes) {
@@ -184,12 +189,12 @@ final class CompiledRoutes {
         return difference;
     }
 
-    /** The routes of each HTTP listener, by its name. */
+    /** Returns the routes of each HTTP listener, keyed by listener name. */
     Map<String, ListenerRoutes> byListener() {
         return listeners;
     }
 
-    /** The problems, grouped by host. */
+    /** Returns the validation problems, grouped by host. */
     Collection<List<SpecProblem>> problems() {
         return problems.values();
     }

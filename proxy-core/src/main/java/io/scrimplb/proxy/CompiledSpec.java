@@ -49,11 +49,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The valid part of a spec in compiled form. Immutable. The next one is derived from it without changing it, so a failure has
- * no effect. State that must survive a swap, such as counters, moves on with its upstream or listener and is dropped with it.
+ * The valid part of a spec in compiled form. Instances are immutable, so a failure to compile the next spec leaves the
+ * current spec intact. State that must survive a swap, such as counters, is carried over for as long as its upstream or
+ * listener exists.
  */
 final class CompiledSpec {
-    /** The path of all passthroughs. */
+    /** The path prefix used for all TLS passthrough routes. */
     private static final List<String> ROOT = List.of("/");
 
     private final int loops;
@@ -91,16 +92,19 @@ final class CompiledSpec {
         this.problems = List.copyOf(problems);
     }
 
-    /** The compiled form of an empty spec. Every proxy knows the names that it gives to endpoints in cookies. */
+    /**
+     * Returns a compiled empty spec. Its sticky cookies are signed with a well-known key, so any proxy that uses this
+     * default recognizes the cookies.
+     */
     static CompiledSpec empty(int loops, TlsContextFactory tlsContexts) {
         return empty(loops, tlsContexts, EndpointTokens.OPEN, List.of());
     }
 
     /**
-     * The compiled form of an empty spec.
+     * Returns a compiled empty spec. Specs derived from it inherit these arguments.
      *
-     * @param tokens names of endpoints in cookies, for this spec and the next ones
-     * @param firstFilters applied to all requests before any others, for this spec and the next ones
+     * @param tokens generates the tokens that identify endpoints in sticky cookies
+     * @param firstFilters filters applied to every request before all other filters
      */
     static CompiledSpec empty(
             int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, List<RequestFilter> firstFilters) {
@@ -159,12 +163,14 @@ final class CompiledSpec {
         return tls;
     }
 
-    /** The valid listeners, sorted by name. */
+    /** Returns the valid listeners, sorted by name. */
     List<ListenerSpec> listeners() {
         return listeners;
     }
 
-    /** Whether a UDP port leads to an upstream. No TCP connect can test its endpoints. */
+    /**
+     * Returns whether a UDP listener forwards to the upstream, in which case its endpoints cannot be probed over TCP.
+     */
     boolean isUdp(String upstream) {
         return udpListeners().anyMatch(listener -> listener.upstream().equals(upstream));
     }
@@ -173,7 +179,7 @@ final class CompiledSpec {
         return listeners.stream().filter(UdpListenerSpec.class::isInstance).map(UdpListenerSpec.class::cast);
     }
 
-    /** What was left out, and why. */
+    /** Returns the parts of the spec that were rejected, with the reasons. */
     List<SpecProblem> problems() {
         return problems;
     }
@@ -181,9 +187,9 @@ final class CompiledSpec {
     /**
      * Creates the snapshot for the event loops.
      *
-     * @param handles open listeners with their specs
+     * @param handles the open listeners and their specs
      * @param trust the proxies that the spec trusts
-     * @param leaving listeners that are being closed, each with the snapshot for its last connections
+     * @param leaving the listeners being closed, each mapped to the snapshot that its remaining connections use
      */
     Snapshot snapshot(
             Map<ListenerHandle, ListenerSpec> handles, ProxyTrust trust, Map<ListenerHandle, Snapshot> leaving) {
@@ -244,17 +250,20 @@ final class CompiledSpec {
         }
     }
 
-    /** To be called after the swap. Closes idle connections to endpoints that were removed. */
+    /** Closes idle connections to removed endpoints. Must be called after the snapshot has been swapped. */
     void retireRemoved() {
         removed().forEach(endpoint -> endpoint.state().retire());
     }
 
-    /** The endpoints that the spec before had, and this one lacks. */
+    /** Returns the endpoints that have been removed since the previous spec. */
     List<Endpoint> removed() {
         return upstreams.removed();
     }
 
-    /** To be called after the swap. Lets requests that wait look at the upstreams that have changed. */
+    /**
+     * Wakes the queued requests of every changed upstream so that they try again. Must be called after the snapshot has
+     * been swapped.
+     */
     void wakeWaiting() {
         for (String name : upstreams.changed()) {
             Upstream upstream = upstreams.byName().get(name);
@@ -264,7 +273,7 @@ final class CompiledSpec {
         }
     }
 
-    /** The filters of an upstream; null if it has none. */
+    /** Returns the filters of an upstream, or null if it has none. */
     @Nullable
     FilterChain filters(String upstream) {
         return upstreams.filters(upstream);
@@ -297,7 +306,7 @@ final class CompiledSpec {
         return upstreams.all().stream().map(Upstream::condition).toList();
     }
 
-    /** The endpoints to check regularly. */
+    /** Returns the endpoints that need periodic health checks. */
     List<CheckTarget> checked() {
         return upstreams.checked();
     }
@@ -358,12 +367,11 @@ final class CompiledSpec {
         upstreams.all().forEach(upstream -> upstream.endpoints().forEach(action));
     }
 
-    /** The endpoints that a member offers. */
     List<Endpoint> endpointsOf(String member) {
         return upstreams.byMember().getOrDefault(member, List.of());
     }
 
-    /** An existing upstream. */
+    /** Returns the named upstream, which must exist. */
     Upstream upstream(String name) {
         return upstreams.get(name);
     }

@@ -35,22 +35,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compiled upstreams of a spec. Immutable; those of the next spec are derived from these, and only changed ones are
- * compiled.
+ * The compiled upstreams of a spec. Instances are immutable. Each is derived from its predecessor by recompiling only
+ * the changed upstreams.
  */
 final class CompiledUpstreams {
     private final UpstreamCompiler compiler;
     private final Map<String, Upstream> byName;
 
     /**
-     * The latest specs that equal the spec of their upstream but are other objects. The next list of specs most likely contains these very
-     * objects, which makes the comparison quick.
+     * For each upstream name, the latest spec object that was found to equal the compiled spec. The next update usually
+     * contains the same object, so an identity check can replace a deep comparison.
      */
     private final Map<String, UpstreamSpec> equalSpecs;
 
     private final Map<String, List<Endpoint>> byMember;
 
-    /** The TLS contexts in use, by trusted authorities. */
+    /** The TLS contexts in use, keyed by their trusted CAs. */
     private final Map<EndpointTlsSpec, EndpointTlsContexts> contexts;
 
     private final List<SpecProblem> problems;
@@ -148,7 +148,7 @@ final class CompiledUpstreams {
         return byName;
     }
 
-    /** Returns an existing upstream, or the one for {@link RouteSpec#NOBODY}. */
+    /** Returns the named upstream, which must exist, or a placeholder for {@link RouteSpec#NOBODY}. */
     Upstream get(String name) {
         return name.equals(RouteSpec.NOBODY) ? Upstream.NOBODY : Objects.requireNonNull(byName.get(name));
     }
@@ -183,7 +183,7 @@ final class CompiledUpstreams {
         return there == null ? null : there.connection().protocol();
     }
 
-    /** The endpoints to check regularly. */
+    /** Returns the endpoints that need periodic health checks. */
     List<CheckTarget> checked() {
         List<CheckTarget> targets = new ArrayList<>();
         for (Upstream upstream : byName.values()) {
@@ -197,7 +197,10 @@ final class CompiledUpstreams {
         return targets;
     }
 
-    /** The endpoints that members offer, by member. Static ones belong to no member. */
+    /**
+     * Returns the endpoints grouped by the cluster member that announced them. Statically configured endpoints are not
+     * included.
+     */
     Map<String, List<Endpoint>> byMember() {
         return byMember;
     }
@@ -237,12 +240,12 @@ final class CompiledUpstreams {
         return problems;
     }
 
-    /** Names of the upstreams that are new, changed or removed. */
+    /** Returns the names of the upstreams that were added, changed or removed since the previous spec. */
     Set<String> changed() {
         return changed;
     }
 
-    /** The endpoints that were removed. */
+    /** Returns the endpoints that have been removed since the previous spec. */
     List<Endpoint> removed() {
         return removed;
     }

@@ -6,14 +6,14 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An endpoint that is put aside after failures. It is tried in the background until it works again.
+ * An endpoint that has been ejected after failures. It is probed in the background until it recovers.
  *
- * @param application name of its upstream
- * @param address as in metrics, such as {@code 10.0.0.5:3000}
- * @param since when the first of the failures was noticed
+ * @param application the name of the endpoint's upstream
+ * @param address the address as shown in metrics, such as {@code 10.0.0.5:3000}
+ * @param since when the first failure was detected
  */
 public record FailingEndpoint(String application, String address, EjectionReason reason, Instant since) {
-    /** Empty if the endpoint works, as far as is known. */
+    /** Describes the endpoint's failure, or returns empty if no failure is known. */
     static Optional<FailingEndpoint> of(Endpoint endpoint) {
         return endpoint.state()
                 .health()

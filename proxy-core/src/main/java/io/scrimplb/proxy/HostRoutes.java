@@ -5,8 +5,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The routes of one host as a map key, without the host. Comparable, because backends choose the names: a hash map stays fast
- * even if somebody chooses many names with the same hash.
+ * A map key that consists of a host's routes and ignores the host name. It is comparable so that a hash map stays fast
+ * even if a malicious backend announces many names with colliding hashes.
  */
 record HostRoutes(List<RouteSpec> routes) implements Comparable<HostRoutes> {
     private static final Comparator<List<RouteSpec>> ORDER = order(Comparator.comparing(RouteSpec::upstream)
@@ -34,7 +34,10 @@ record HostRoutes(List<RouteSpec> routes) implements Comparable<HostRoutes> {
         return other instanceof HostRoutes that && compareTo(that) == 0;
     }
 
-    /** Uses the upstreams only, because hosts of one application mostly have the same paths. */
+    /**
+     * Hashes only the upstream names. Hashing the paths too would gain little, because hosts with the same upstreams
+     * usually have the same paths.
+     */
     @Override
     public int hashCode() {
         int hash = routes.size();

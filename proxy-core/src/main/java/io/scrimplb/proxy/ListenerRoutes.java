@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The routes of one HTTP listener, with the counters of each application there. Counters exist while a route connects the
- * application with the listener. Immutable.
+ * The routes of one HTTP listener and its per-application counters. An application's counters exist for as long as the
+ * listener has a route to the application. Immutable.
  */
 final class ListenerRoutes {
     /** @param hosts number of hosts with a route to the application, at least 1 */
@@ -40,11 +40,11 @@ final class ListenerRoutes {
     }
 
     /**
-     * Copies these routes with some changes. Hosts with the same routes share one compiled form, even if they were added at
-     * different times.
+     * Returns a copy with the changed hosts recompiled. Hosts with identical routes share one compiled form, even if
+     * they were added at different times.
      *
-     * @param changed hosts to compile again
-     * @param valid the valid routes of these hosts at this listener; a host that is missing has none any more
+     * @param changed the hosts to recompile
+     * @param valid the valid routes of the changed hosts on this listener; a host without an entry has no routes left
      * @param all the routes of all hosts and listeners
      */
     ListenerRoutes with(
@@ -82,9 +82,11 @@ final class ListenerRoutes {
     }
 
     /**
-     * Finds unchanged hosts whose compiled form changed hosts can share, by their routes. Equal routes have the same upstreams,
-     * so only hosts with an upstream of a changed host are examined. If an upstream itself has changed, all its hosts have
-     * changed and there is nothing to share.
+     * Looks for compiled routes that the changed hosts can reuse. The result maps a set of routes to an unchanged host
+     * that already has them.
+     *
+     * <p>Only hosts that share an upstream with a changed host are examined. If the upstream itself has changed, it is
+     * skipped, because all of its hosts must be recompiled.
      */
     private Map<HostRoutes, String> models(
             Set<String> changed,
@@ -121,7 +123,7 @@ final class ListenerRoutes {
         return models;
     }
 
-    /** @param known routes by application; new ones are added */
+    /** @param known a cache of routes by application, to which new routes are added */
     private Map<String, Route> byPrefix(List<RouteSpec> specs, CompiledUpstreams upstreams, Map<String, Route> known) {
         Map<String, Route> byPrefix = new HashMap<>();
         for (RouteSpec spec : specs) {
@@ -141,7 +143,7 @@ final class ListenerRoutes {
         return share == null ? new RequestCounters(application, listener, loops) : share.counters;
     }
 
-    /** @param routes by application, for new applications */
+    /** @param routes the routes by application, which supply the counters of new applications */
     private Map<String, Share> shares(Map<String, Integer> gained, Map<String, Route> routes) {
         gained.values().removeIf(count -> count == 0);
         if (gained.isEmpty()) {

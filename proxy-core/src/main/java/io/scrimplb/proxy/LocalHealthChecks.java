@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Health checks of applications on this host, without a proxy. Sends the same checks as a {@link ProxyEngine}. Thread-safe. Has a thread of
- * its own.
+ * Runs health checks against applications on this host without starting a proxy. It sends the same requests as a {@link
+ * ProxyEngine}, from a dedicated thread. Thread-safe.
  */
 public final class LocalHealthChecks implements AutoCloseable {
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
@@ -28,16 +28,16 @@ public final class LocalHealthChecks implements AutoCloseable {
             CompiledUpstreams.none(1, new TlsContextFactory(List.of(TlsLibrary.JDK)), EndpointTokens.OPEN);
     private CompiledUpstreams upstreams = none;
 
-    /** @param changes is told when an endpoint becomes healthy or unhealthy, on the event loop; must not block */
+    /** @param changes called on the event loop when an endpoint becomes healthy or unhealthy; must not block */
     public LocalHealthChecks(Consumer<CheckChange> changes) {
         checks.listen(changes);
     }
 
     /**
-     * Sets what to check.
+     * Replaces the set of upstreams to check.
      *
-     * @param wanted upstreams without a health check are ignored
-     * @return the parts that were left out
+     * @param wanted the upstreams; an upstream without a health check is ignored
+     * @return the parts that were rejected as invalid
      */
     public synchronized List<SpecProblem> apply(List<UpstreamSpec> wanted) {
         upstreams = upstreams.next(wanted);
@@ -46,10 +46,10 @@ public final class LocalHealthChecks implements AutoCloseable {
     }
 
     /**
-     * Checks an endpoint once, apart from the regular checks.
+     * Checks an endpoint once, independently of the periodic checks.
      *
-     * @param upstream with one endpoint and a health check
-     * @param result gets the result on the event loop; must not block
+     * @param upstream an upstream with one endpoint and a health check
+     * @param result receives the result on the event loop; must not block
      */
     public void checkOnce(UpstreamSpec upstream, Consumer<CheckResult> result) {
         List<CheckTarget> targets = none.next(List.of(upstream)).checked();
@@ -64,7 +64,7 @@ public final class LocalHealthChecks implements AutoCloseable {
         });
     }
 
-    /** Whether a connection is that of a check. */
+    /** Returns whether the connection was opened by a health check. */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return loops.dialer().hasDialled(from, to);
     }

@@ -7,15 +7,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member says about its endpoints between two specs. It calls upstreams by their {@linkplain
- * io.scrimplb.proxy.spec.UpstreamSpec#localName local names}. In place of an upstream it may name one endpoint: the upstream, a slash,
- * and the {@linkplain io.scrimplb.proxy.spec.EndpointSpec#name name} of the endpoint.
+ * The endpoint status that a cluster member reports between spec updates. Upstreams are identified by their {@linkplain
+ * io.scrimplb.proxy.spec.UpstreamSpec#localName local names}. A single endpoint is identified by the upstream name, a
+ * slash and the {@linkplain io.scrimplb.proxy.spec.EndpointSpec#name endpoint name}.
  *
- * @param leaving whether it is about to leave. Its endpoints are then used only if there is no other one
- * @param draining names of upstreams for which its endpoints get no new requests at all
- * @param notReady names of upstreams for which its endpoints don't answer its own health checks
- * @param load load of its host; null if unknown
- * @param holds by the names of upstreams
+ * @param leaving whether the member is about to leave, in which case its endpoints are used only as a last resort
+ * @param draining the upstreams in which the member's endpoints must receive no new requests
+ * @param notReady the upstreams in which the member's endpoints fail the member's own health checks
+ * @param load the load of the member's host, or null if unknown
+ * @param holds for each upstream name, the reason why requests must wait, such as that the application is paused or
+ *     asleep
  */
 public record MemberReport(
         boolean leaving,

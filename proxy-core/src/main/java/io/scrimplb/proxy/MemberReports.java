@@ -28,11 +28,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What members say about their endpoints. Goes to the state of the endpoints at once, without a new spec. Thread-safe. */
+/**
+ * Applies the status reports of members directly to the state of their endpoints, without compiling a new spec.
+ * Thread-safe.
+ */
 public final class MemberReports {
     private static final Logger LOG = LoggerFactory.getLogger(MemberReports.class);
 
-    /** Endpoints that one call of {@link #tryStandbys} connects to. */
+    /** Maximum number of endpoints probed per call to {@link #tryStandbys}. */
     private static final int MAX_TRIED = 4;
 
     private static final Duration TRY_TIMEOUT = Duration.ofSeconds(2);
@@ -41,13 +44,16 @@ public final class MemberReports {
     private final EndpointTrials trials;
     private final Prober prober;
     private final Supplier<CompiledSpec> current;
-    /** The last report of each member, for endpoints that are added later. */
+    /** The latest report of each member, kept so that it can be applied to endpoints added later. */
     private final Map<String, MemberReport> reports = new ConcurrentHashMap<>();
 
-    /** Endpoints that have left the spec, for as long as they may have requests. Guarded by this. */
+    /** Endpoints that were removed from the spec but may still have requests in flight. Guarded by {@code this}. */
     private final List<Endpoint> withdrawn = new ArrayList<>();
 
-    /** The spec that {@link #withdrawn} belongs to; null before the first. Guarded by this. */
+    /**
+     * The most recently applied spec, or null if there is none yet. The list {@link #withdrawn} is relative to this
+     * spec. Guarded by {@code this}.
+     */
     private @Nullable CompiledSpec applied;
 
     /** Endpoints to which {@link #tryStandbys} is connecting. */
@@ -60,13 +66,19 @@ public final class MemberReports {
         this.current = current;
     }
 
-    /** Replaces the last report of a member. Locked, or {@link #applyTo} could overwrite a report with the one before it. */
+    /**
+     * Replaces the latest report of a member. Synchronized so that {@link #applyTo} cannot overwrite it with an older
+     * report.
+     */
     public synchronized void put(String member, MemberReport report) {
         reports.put(member, report);
         apply(member, report, current.get());
     }
 
-    /** No report will come any more. So requests get 503 where they would wait for the end of a hold. */
+    /**
+     * Stops requests from waiting for paused or sleeping applications, and answers them with 503 instead. Call this
+     * when no more member reports will arrive. Without reports, the proxy cannot learn that an application has resumed.
+     */
     public synchronized void abandonHolds() {
         CompiledSpec spec = current.get();
         spec.forEachEndpoint(endpoint -> {
@@ -77,7 +89,7 @@ public final class MemberReports {
         });
     }
 
-    /** Whether an application has to be woken before it can take a request. */
+    /** Returns whether any application must be woken before it can serve a request. */
     public boolean hasSleepingApplication() {
         CompiledSpec spec = current.get();
         Set<String> sleeping = new HashSet<>();
@@ -90,12 +102,12 @@ public final class MemberReports {
                 .anyMatch(name -> spec.upstream(name).endpoints().stream().noneMatch(Endpoint::fit));
     }
 
-    /** Forgets the reports of all other members. */
+    /** Discards the reports of all members except the given members. */
     public void retain(Set<String> members) {
         reports.keySet().retainAll(members);
     }
 
-    /** Applies the reports to the endpoints of a spec that is not in force yet. */
+    /** Applies the stored reports to the endpoints of a spec before the spec takes effect. */
     synchronized void applyTo(CompiledSpec next) {
         reports.forEach((member, report) -> apply(member, report, next));
         withdrawn.removeIf(MemberReports::hasFinished);
@@ -107,17 +119,20 @@ public final class MemberReports {
         return withdrawn.state().retired() && withdrawn.state().inFlight() == 0;
     }
 
-    /** @param listener gets a member when a request waits for one of its sleeping endpoints; runs on an event loop and must not block */
+    /**
+     * @param listener called with a member's name when a request is waiting for one of its sleeping endpoints; runs on
+     *     an event loop and must not block
+     */
     public void onSleeperWanted(Consumer<String> listener) {
         trials.onSleeperWanted(endpoint -> listener.accept(endpoint.key().member()));
     }
 
     /**
-     * What the proxy does with the endpoints of a member. Call it after {@link #remainingWork} has answered, so that it has all requests
-     * that began before the last report.
+     * Returns how the proxy is using a member's endpoints. Call this after {@link #remainingWork} has completed, so
+     * that the result includes all requests that started before the latest report.
      *
-     * @param upstreams their local names
-     * @return by the same names; only those in which the member has an endpoint
+     * @param upstreams the local names of the upstreams
+     * @return the usage by local name, omitting upstreams in which the member has no endpoint
      */
     public synchronized Map<String, UpstreamUsage> usage(String member, Set<String> upstreams) {
         CompiledSpec spec = applied;
@@ -138,9 +153,10 @@ public final class MemberReports {
     }
 
     /**
-     * Connects to the endpoints of a member that have the weight 0 and have never been reached. The result shows in {@link #usage}.
+     * Probes the member's endpoints that have weight 0 and have never been reached. The result is reported by {@link
+     * #usage}.
      *
-     * @param upstreams their local names
+     * @param upstreams the local names of the upstreams
      */
     public void tryStandbys(String member, Set<String> upstreams) {
         current.get().endpointsOf(member).stream()
@@ -174,7 +190,7 @@ public final class MemberReports {
                 state.load(report.load());
             }
             if (!state.health().outOfService() && !state.health().hold().isWorthWaiting()) {
-                // Requests may have waited for just this endpoint.
+                // The endpoint can take requests, so wake any that are queued for its application.
                 spec.upstream(upstream).queue().wake(Integer.MAX_VALUE);
             }
         }
@@ -193,17 +209,18 @@ public final class MemberReports {
     }
 
     /**
-     * Finds out what is still in flight to the endpoints of a member that drains or leaves. What the answer leaves out has ended,
-     * and nothing new begins there.
+     * Counts the requests still in flight to a member that is draining or leaving. A draining endpoint that is absent
+     * from the result is idle and receives no new requests.
      *
-     * @param answer called once, on an event loop; must not block. Not called if the proxy is closed meanwhile
+     * @param answer called once on an event loop, unless the proxy is closed first; must not block
      */
     public void remainingWork(String member, Consumer<RemainingWork> answer) {
-        // An event loop may have picked an endpoint just before the last report, and counts the request before its next
-        // task.
+        // Wait for every event loop to finish its current task before counting. A loop may have picked the endpoint
+        // just before the drain began, without having counted that request yet.
         afterEachLoop(() -> {
             RemainingWork first = count(member);
-            // A request that connects again to the same endpoint is not counted for a moment.
+            // Confirm a count of zero by counting again. The first count can miss a request that is just reconnecting
+            // to the same endpoint.
             afterEachLoop(() -> answer.accept(first.inFlight().isEmpty() ? count(member) : first));
         });
     }
@@ -255,7 +272,7 @@ public final class MemberReports {
         return new RemainingWork(inFlight, needed);
     }
 
-    /** Whether an endpoint of another member can take the requests. */
+    /** Returns whether another member has an endpoint that can take over the requests. */
     private static boolean hasOther(Upstream upstream, String member) {
         return upstream.endpoints().stream()
                 .anyMatch(other -> !other.key().member().equals(member)
@@ -265,10 +282,12 @@ public final class MemberReports {
     }
 
     /**
-     * What is in flight to the endpoints of a member that get no new requests.
+     * The work still in flight to a member's draining endpoints.
      *
-     * @param inFlight requests and sessions by upstream, and by endpoint where the member has named one; only those above 0
-     * @param needed upstreams of a leaving member that still get requests, because there is no other fit endpoint
+     * @param inFlight the number of requests and sessions per upstream. Endpoints named in the member's report also get
+     *     their own count. Counts of zero are omitted
+     * @param needed the upstreams that still send requests to the leaving member, because they have no other usable
+     *     endpoint
      */
     public record RemainingWork(Map<String, Integer> inFlight, Set<String> needed) {
         public RemainingWork {

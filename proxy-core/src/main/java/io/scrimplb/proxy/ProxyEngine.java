@@ -59,14 +59,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The implementation of {@link ProxyServer}, with what the load balancer needs beyond it: tunnels, trees, reports of members, metrics and
- * the handover to another process. Not part of the public API. Thread-safe.
+ * The implementation of {@link ProxyServer}. It adds the features that the load balancer needs: tunnels, trees, member
+ * reports, metrics and handover to another process. This class is thread-safe and is not part of the public API.
  */
 public final class ProxyEngine implements ProxyServer {
-    /** Time between two checks whether everything has ended. */
+    /** Polling interval while waiting for all requests and connections to finish. */
     private static final long DRAIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** Time for connections to close when the proxy closes. */
+    /** How long to wait for aborted connections to close during shutdown. */
     private static final long ABORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final EventLoops loops;
@@ -111,7 +111,10 @@ public final class ProxyEngine implements ProxyServer {
         trials.start();
     }
 
-    /** Uses another thread than the event loop, because {@link #apply} may hold the lock while it binds sockets. */
+    /**
+     * Rotates the TLS ticket keys on a separate thread. The event loop must not wait for the lock, which {@link #apply}
+     * holds while binding sockets.
+     */
     private void rotateTicketKeys() {
         try {
             Thread rotation = new Thread(
@@ -126,7 +129,7 @@ public final class ProxyEngine implements ProxyServer {
             rotation.setDaemon(true);
             rotation.start();
         } catch (OutOfMemoryError e) {
-            // An exception would end the timer. The next change is as good.
+            // Skip this key rotation, which is harmless. Letting the error escape would cancel all future rotations.
         }
     }
 
@@ -144,8 +147,8 @@ public final class ProxyEngine implements ProxyServer {
         List<SpecProblem> problems = new ArrayList<>(next.problems());
         ProxyTrust trust = CompiledSpec.trust(wanted, problems);
 
-        // A listener with another address or type counts as a new listener and gets its own handle. If both can be
-        // open at the same time, the old one serves until the new one is open, and stays if that fails.
+        // A listener whose address or type has changed is treated as new and gets its own handle. If both sockets can
+        // be open at once, the old listener keeps serving until the new listener has been opened successfully.
         Map<ListenerHandle, ListenerSpec> handles = new HashMap<>();
         Map<ListenerSpec, ListenerHandle> opening = new LinkedHashMap<>();
         Set<String> staying = new HashSet<>();
@@ -170,11 +173,14 @@ public final class ProxyEngine implements ProxyServer {
 
         List<ServerCertificate> removed = compiled.tls().removed(next.tls());
         Snapshot snapshot = next.snapshot(handles, trust, leaving(handles.keySet()));
-        // In this order, no report is lost that arrives now, and no request goes to an endpoint that drains.
+        // The order matters. Set 'compiled' first, so that member reports arriving now apply to the new endpoints. Then
+        // apply the earlier reports. Only then let requests use the new snapshot, or they could reach a draining
+        // endpoint.
         compiled = next;
         members.applyTo(next);
         if (current.getAndSet(snapshot).certificates().hasChallenges()) {
-            // Banned clients could connect meanwhile.
+            // Disconnect banned clients. The previous snapshot had pending certificate challenges, and during those
+            // even banned clients may connect.
             bannedConnections.disconnect();
         }
         rates().use(next.rateLimits());
@@ -200,7 +206,10 @@ public final class ProxyEngine implements ProxyServer {
         return List.copyOf(problems);
     }
 
-    /** Listeners that are closed now or were closed a moment ago. Their last connections still use the old snapshot. */
+    /**
+     * Returns the listeners that are closing or were closed recently. Their remaining connections keep using the old
+     * snapshot.
+     */
     private Map<ListenerHandle, Snapshot> leaving(Set<ListenerHandle> staying) {
         Snapshot before = context.snapshot();
         long now = System.nanoTime();
@@ -214,7 +223,10 @@ public final class ProxyEngine implements ProxyServer {
         return leaving;
     }
 
-    /** The new spec for the old socket if both have the same type, else the old spec. */
+    /**
+     * Returns the spec to use for an already open socket: the new spec if the listener type is unchanged, otherwise the
+     * old spec.
+     */
     private static ListenerSpec asOpened(ListenerSpec wanted, ListenerSpec open) {
         return wanted.getClass() == open.getClass() ? wanted : open;
     }
@@ -233,51 +245,53 @@ public final class ProxyEngine implements ProxyServer {
                 && open.forParents().equals(wanted.forParents());
     }
 
-    /** Endpoints that are put aside after failures. */
+    /** Returns the endpoints that have been ejected after failures. */
     public List<FailingEndpoint> failing() {
         return compiled.failing();
     }
 
-    /** Endpoints that fail their health checks. */
+    /** Returns the endpoints that are failing their health checks. */
     public List<UnhealthyEndpoint> unhealthy() {
         return compiled.unhealthy();
     }
 
-    /** Sleeping endpoints whose members could not start them. */
+    /** Returns the sleeping endpoints that their members failed to start. */
     public List<UnhealthyEndpoint> failedToStart() {
         return compiled.failedToStart();
     }
 
-    /** The regular health checks, to share them with other load balancers. */
+    /** Returns the periodic health checks, so that they can be shared with other load balancers. */
     public HealthChecks healthChecks() {
         return checks;
     }
 
-    /** Finds out whether the serving versions of an application answer. */
+    /** Returns the probes that test whether the serving versions of an application respond. */
     public VersionProbes versionProbes() {
         return trials;
     }
 
-    /** Replaces this proxy by one in another process, or the other way round. */
+    /** Returns the API for handing sockets over to, or taking them over from, a proxy in another process. */
     public SocketHandover handover() {
         return new SocketHandover(this, loops.api(), listeners, tls);
     }
 
-    /** What members say about their endpoints. */
     public MemberReports members() {
         return members;
     }
 
-    /** Sets the admin addresses, to which the proxy never connects. The test runs on event loops. */
+    /**
+     * Sets the predicate that identifies admin addresses, to which the proxy must never connect. The predicate runs on
+     * event loops.
+     */
     public void refuseEndpoints(Predicate<InetSocketAddress> adminAddresses) {
         loops.dialer().refuse(adminAddresses);
     }
 
     /**
-     * Sets the banned clients, and ends their connections and requests soon.
+     * Sets the banned clients and asynchronously ends their connections and requests.
      *
-     * @param banned runs on event loops; null if nobody is banned
-     * @param heapBytes the size of the list, which connections cannot use
+     * @param banned the predicate, which runs on event loops, or null if no client is banned
+     * @param heapBytes the size of the ban list, which is deducted from the memory available to connections
      */
     public void ban(@Nullable Predicate<InetAddress> banned, long heapBytes) {
         loops.memory().reserveForBans(heapBytes);
@@ -285,17 +299,23 @@ public final class ProxyEngine implements ProxyServer {
         bannedConnections.disconnect();
     }
 
-    /** The counts of the rate limits, to share them with other load balancers. */
+    /** Returns the rate limit counters, so that they can be shared with other load balancers. */
     public ClientRates rates() {
         return compiled.rates();
     }
 
-    /** Whether the proxy has made a connection. See {@link io.scrimplb.proxy.transport.Dialer#hasDialled}. */
+    /**
+     * Returns whether this proxy opened the given connection. See {@link
+     * io.scrimplb.proxy.transport.Dialer#hasDialled}.
+     */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return loops.dialer().hasDialled(from, to);
     }
 
-    /** The endpoints to which the proxy never connects, by application. Their addresses are written as in metrics. */
+    /**
+     * Returns the endpoints that the proxy refuses to connect to, grouped by application. Addresses are formatted as in
+     * metrics.
+     */
     public Map<String, Set<String>> refusedEndpoints() {
         Map<String, Set<String>> refused = new TreeMap<>();
         compiled.forEachEndpoint(endpoint -> {
@@ -322,22 +342,24 @@ public final class ProxyEngine implements ProxyServer {
         return found;
     }
 
-    /** The tunnels through which backends are reached. */
+    /** Returns the tunnels through which backends are reached. */
     public TunnelHub tunnels() {
         return tunnels;
     }
 
-    /** Sets who may connect to the {@linkplain ListenerSpec#forParents listeners for parents}. At first nobody may. */
+    /**
+     * Sets the networks from which parent load balancers may connect to the {@linkplain ListenerSpec#forParents
+     * listeners reserved for them}. Initially, no network is allowed.
+     */
     public void admitParents(TrustedNetworks parents) {
         context.parents(parents);
     }
 
-    /** Where a tunnel from a parent leads for a port. */
+    /** Returns the local destination for a target that a parent load balancer requests through its tunnel. */
     public Destination fromParent(TunnelTarget target) {
         return listeners.fromParent(target);
     }
 
-    /** The counters, for example for metrics. */
     public TrafficCounters traffic() {
         return new Traffic();
     }
@@ -347,7 +369,7 @@ public final class ProxyEngine implements ProxyServer {
         return boundAddresses;
     }
 
-    /** The memory that connections may hold, and what they hold. */
+    /** Returns the budget that limits and tracks the memory used by connections. */
     public MemoryBudget memory() {
         return loops.memory();
     }
@@ -358,29 +380,32 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Listeners that are opened from now on let clients wait until {@link #accept}. For a start during which the routes are not
-     * known yet.
+     * Prevents listeners opened after this call from accepting connections until {@link #accept} is called. Used at
+     * startup, while the routes are still unknown.
      */
     public synchronized void pauseAccepting() {
         listeners.pause();
     }
 
-    /** Serves the clients that wait since {@link #pauseAccepting}. May be called repeatedly. */
+    /** Starts accepting connections after {@link #pauseAccepting}. May be called repeatedly. */
     public synchronized void accept() {
         listeners.accept();
     }
 
     /**
-     * Lets new requests and TCP sessions wait from a time on, until a later time is set. A caller that moves the time on regularly thus
-     * holds the very first request after a pause of this process. By default the routes never expire.
+     * Sets the time at which the routes expire. After that, new requests and TCP sessions wait until the time is
+     * extended. By default, routes never expire.
      *
-     * @param nanos as {@link System#nanoTime()}
+     * <p>The caller extends the time periodically. If the process is paused for long, the routes expire, so no request
+     * uses outdated routes when it resumes.
+     *
+     * @param nanos the expiry time, as a {@link System#nanoTime()} value
      */
     public void expireRoutesAt(long nanos) {
         context.expireRoutesAt(nanos);
     }
 
-    /** Closes the direct connections to endpoints that must no longer talk to clients, whatever is in flight. Returns at once. */
+    /** Closes all direct connections to the given endpoints, even if requests are in flight. Does not block. */
     public void disconnect(Set<InetSocketAddress> endpoints) {
         loops.dialer().disconnect(endpoints);
     }
@@ -391,23 +416,29 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Makes the JVM load and compile the code that clients need, which would otherwise delay the
-     * first of them. Blocks. Has no effect on clients, metrics and logs.
+     * Sends synthetic requests so that the JVM loads and compiles the request path before the first clients arrive.
+     * This method blocks, and does not affect clients, metrics or logs.
      *
-     * @param limit longest time for the requests that it sends
-     * @return number of requests that were answered
+     * @param limit the maximum time to spend sending requests
+     * @return the number of requests that received a response
      * @throws IOException if no port can be opened
      */
     public int warmUp(Duration limit) throws IOException {
         return RequestWarmUp.run(loops.api(), tls, limit);
     }
 
-    /** Explains what would happen to a request now. Changes nothing. Any thread but an event loop, since it may take some ten ms. */
+    /**
+     * Explains how a request would be handled now, without side effects. This may take tens of milliseconds, so it must
+     * not be called on an event loop.
+     */
     public Explanation explain(HypotheticalRequest request) {
         return explain(request, UnaryOperator.identity());
     }
 
-    /** As {@link #explain(HypotheticalRequest)}. In sentences, the address of an endpoint is replaced by its label. */
+    /**
+     * Like {@link #explain(HypotheticalRequest)}, but the text of the explanation names each endpoint by the label that
+     * {@code labels} returns for the endpoint's address.
+     */
     public Explanation explain(HypotheticalRequest request, UnaryOperator<String> labels) {
         return new Explainer(
                         context.snapshot(),
@@ -417,12 +448,12 @@ public final class ProxyEngine implements ProxyServer {
                 .explain(request, labels);
     }
 
-    /** The event loops, for checks whether they still respond. */
+    /** Returns the event loops, so that the caller can check that they are responsive. */
     public List<Executor> threads() {
         return loops.loops().stream().<Executor>map(Loop::executor).toList();
     }
 
-    /** Revision of the current spec. */
+    /** Returns the revision of the current spec. */
     public long revision() {
         return context.snapshot().revision();
     }
@@ -463,7 +494,8 @@ public final class ProxyEngine implements ProxyServer {
             listeners.abort();
             boundAddresses = Map.of();
         }
-        // By their handlers, which release their buffers. Stopping the loops would only drop the channels.
+        // Abort connections through their handlers, which release their buffers. Stopping the loops would only drop the
+        // channels.
         for (Loop loop : loops.loops()) {
             loop.executor().execute(() -> loop.forEachSweepable(Sweepable::abort));
         }

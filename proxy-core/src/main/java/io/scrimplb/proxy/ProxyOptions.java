@@ -9,15 +9,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Settings that cannot change while a proxy runs. Immutable; begin with {@link #defaults}.
+ * Immutable settings that are fixed for the lifetime of a proxy. Start from {@link #defaults}.
  *
- * @param transport socket API
- * @param eventLoops number of threads, at least 1
+ * @param transport the socket API
+ * @param eventLoops the number of threads, at least 1
  * @param accessLog receives completed requests and sessions
- * @param tlsEngine TLS implementation
- * @param tokens names of endpoints in the cookies of the policy {@code sticky}; the same for all proxies before an application
- * @param filters of the program that embeds the proxy; applied to all requests before any others
- * @param drainPatience how long a client connection that has to close waits for a request that may be on its way; 0 or more
+ * @param tlsEngine the TLS implementation
+ * @param tokens identifies endpoints in the cookies of the {@code sticky} policy; must be the same for all proxies in
+ *     front of an application
+ * @param filters the embedding program's filters, applied to every request before all other filters
+ * @param drainPatience how long a draining client connection waits for a request that may already be in transit; must
+ *     not be negative
  */
 public record ProxyOptions(
         Transport transport,
@@ -40,23 +42,23 @@ public record ProxyOptions(
 
     /** The socket API. */
     public enum Transport {
-        /** epoll if available, else NIO. */
+        /** Uses epoll if available, otherwise NIO. */
         AUTO,
-        /** If it is not available, logs a warning and uses NIO. */
+        /** Uses epoll. If epoll is unavailable, logs a warning and falls back to NIO. */
         EPOLL,
         NIO
     }
 
-    /** The TLS implementation. It is loaded with the first certificate or https upstream. */
+    /** The TLS implementation, which is loaded when the first certificate or HTTPS upstream is configured. */
     public enum TlsEngine {
-        /** BoringSSL on Linux on x86-64 and aarch64, else the JDK's. */
+        /** Uses BoringSSL on Linux (x86-64 and aarch64), and the JDK implementation elsewhere. */
         AUTO,
-        /** BoringSSL. If it is not available, logs a warning and uses the JDK's. */
+        /** Uses BoringSSL. If it is unavailable, logs a warning and falls back to the JDK implementation. */
         OPENSSL,
         JDK
     }
 
-    /** The best available transport, one event loop per processor, no access log. */
+    /** Returns the default options: the best available transport, one event loop per processor, and no access log. */
     public static ProxyOptions defaults() {
         return new ProxyOptions(
                 Transport.AUTO,
@@ -68,7 +70,10 @@ public record ProxyOptions(
                 DRAIN_PATIENCE);
     }
 
-    /** The socket APIs to try, in this order. By default, nobody is warned if epoll is missing. */
+    /**
+     * Returns the socket APIs in order of preference. {@code AUTO} omits epoll if it is unavailable, which avoids a
+     * warning.
+     */
     List<SocketApi> socketApis() {
         return switch (transport) {
             case AUTO ->
@@ -78,7 +83,10 @@ public record ProxyOptions(
         };
     }
 
-    /** The TLS libraries to try, in this order. By default, nobody is warned if there is no OpenSSL for this kind of machine. */
+    /**
+     * Returns the TLS libraries in order of preference. {@code AUTO} omits OpenSSL on unsupported platforms, which
+     * avoids a warning.
+     */
     List<TlsLibrary> tlsLibraries() {
         return switch (tlsEngine) {
             case AUTO ->

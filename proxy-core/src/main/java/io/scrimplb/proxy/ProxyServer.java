@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A reverse proxy for HTTP and TCP that runs inside another program. {@link #apply} sets its listeners, routes and upstreams, also while
- * it runs. Thread-safe, but methods that block must not be called on its event loops, where filters and responders run.
+ * An embeddable reverse proxy for HTTP and TCP. Its listeners, routes and upstreams can be changed at any time with
+ * {@link #apply}. It is thread-safe, but blocking methods must not be called on its event loops, where filters and
+ * responders run.
  */
 public interface ProxyServer extends AutoCloseable {
     /** Starts the event loops of a proxy that has no listeners yet. The caller has to {@link #close} it. */
@@ -18,32 +19,36 @@ public interface ProxyServer extends AutoCloseable {
     }
 
     /**
-     * Replaces the configuration in one swap. Requests and sessions in progress keep the old one. Blocks while sockets are bound. Calls
-     * are serialised.
+     * Replaces the configuration atomically. Requests and sessions in progress keep the old configuration. This method
+     * blocks while sockets are being bound, and concurrent calls are serialised.
      *
-     * @return the parts that were left out, and listeners that could not be opened. Everything else is in force
-     * @throws IllegalStateException after {@link #drain} or {@link #close}
+     * @return the invalid parts of the spec and the listeners that could not be opened; everything else has taken
+     *     effect
+     * @throws IllegalStateException if {@link #drain} or {@link #close} has been called
      */
     List<SpecProblem> apply(ProxySpec wanted);
 
-    /** The address of every open listener by name, with the real port where the spec has port 0. The UDP port of a TLS listener with
-     * HTTP/3 has its name and {@code /http3}. Immutable. Does not block. */
+    /**
+     * Returns an immutable map from listener name to bound address, which contains the actual port if the spec
+     * requested port 0. A listener's HTTP/3 port appears under its name with the suffix {@code /http3}. Does not block.
+     */
     Map<String, InetSocketAddress> boundListeners();
 
-    /** Number of requests and TCP sessions in progress. Does not block. */
+    /** Returns the number of requests and TCP sessions in progress. Does not block. */
     int activeExchanges();
 
     /**
-     * Stops accepting connections for good, closes idle ones, and blocks until the requests and sessions in progress have ended.
+     * Permanently stops accepting connections, closes idle connections, and blocks until all requests and sessions in
+     * progress have finished.
      *
-     * @param limit longest time to block; zero or more
-     * @param hurry whether to close idle connections at once, although a request may be on its way; else after {@link
-     *     ProxyOptions#drainPatience}
-     * @return false if the limit was reached or the thread was interrupted; {@link #close} ends the rest
+     * @param limit the maximum time to block; must not be negative
+     * @param hurry true to close idle connections immediately, even though a request may be in transit; false to wait
+     *     for {@link ProxyOptions#drainPatience}
+     * @return false on timeout or interruption, in which case {@link #close} aborts the remaining work
      */
     boolean drain(Duration limit, boolean hurry);
 
-    /** Closes all connections at once, and blocks while the event loops end. May be called repeatedly. */
+    /** Closes all connections immediately and blocks until the event loops have stopped. May be called repeatedly. */
     @Override
     void close();
 }

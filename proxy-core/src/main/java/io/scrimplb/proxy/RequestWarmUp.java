@@ -40,28 +40,34 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Sends requests through a proxy of its own, so that the JVM loads the classes on their way and compiles the code that is needed most.
- * Otherwise the first clients would wait for that. Client, proxy and application share one event loop, which saves context switches.
+ * Sends requests through a temporary proxy so that the JVM loads and compiles the request path before the first clients
+ * arrive. The client, the proxy and the application share one event loop to avoid context switches.
  */
 final class RequestWarmUp {
-    /** Enough for the JVM's first compiler, which takes a method after 200 calls, also for the code that runs once per connection. */
+    /**
+     * Number of warm-up requests. It is high enough for per-connection code to reach the first JIT compiler's threshold
+     * of 200 calls.
+     */
     static final int REQUESTS = 1_200;
 
     private static final String HOST = "warm-up";
 
-    /** Connections at a time. */
+    /** Number of concurrent connections. */
     private static final int CLIENTS = 4;
 
     private static final int REQUESTS_PER_CONNECTION = 4;
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Is in no header, so it marks the end of a message. */
+    /** Marks the end of a message. This byte does not occur in any header. */
     private static final byte END = '~';
 
     private static final byte[] REQUEST = request("");
 
-    /** The proxy closes the connection after this one. If the client did, its port could not be bound for a minute. */
+    /**
+     * A request that makes the proxy close the connection. If the client closed first, the client's port would stay in
+     * TIME_WAIT, and nothing could bind that port for a minute.
+     */
     private static final byte[] LAST_REQUEST = request("Connection: close\r\n");
 
     private static final byte[] RESPONSE = ascii("HTTP/1.1 200 OK\r\nDate: Thu, 01 Jan 1970 00:00:00 GMT\r\n"
@@ -91,10 +97,10 @@ final class RequestWarmUp {
     }
 
     /**
-     * Sends the requests, and blocks until all are answered. Has no effect on proxies, and none on metrics and logs.
+     * Sends the warm-up requests and waits for the responses. Other proxies, metrics and logs are not affected.
      *
-     * @param limit longest time for the requests
-     * @return number of requests that were answered
+     * @param limit the maximum time to spend sending requests
+     * @return the number of requests that received a response
      * @throws IOException if no port can be opened
      */
     static int run(SocketApi api, TlsContextFactory tls, Duration limit) throws IOException {
@@ -102,14 +108,14 @@ final class RequestWarmUp {
         try {
             return send(loops, openProxy(loops, tls), REQUESTS, limit);
         } finally {
-            // By their handlers, which release their buffers.
+            // Abort connections through their handlers, which release their buffers.
             Loop loop = loops.loops().get(0);
             loop.executor().execute(() -> loop.forEachSweepable(Sweepable::abort));
             loops.close();
         }
     }
 
-    /** Opens the data side of a proxy with one application. It shares no counter, log or limit with a real one. */
+    /** Starts a minimal proxy with one application. It shares no counters, logs or limits with the real proxy. */
     private static InetSocketAddress openProxy(EventLoops loops, TlsContextFactory tls) throws IOException {
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         InetSocketAddress application = ListeningSockets.bind(loops, anyPort, loop -> new FixedAnswer(RESPONSE))
@@ -130,9 +136,9 @@ final class RequestWarmUp {
     }
 
     /**
-     * Sends requests to a proxy until enough are answered, a connection fails or the time is over.
+     * Sends requests to a proxy until enough responses have arrived, a connection fails or the time limit expires.
      *
-     * @return number of requests that were answered
+     * @return the number of requests that received a response
      */
     static int send(EventLoops loops, InetSocketAddress proxy, int requests, Duration limit) {
         RequestWarmUp warmUp = new RequestWarmUp(loops, proxy, requests);
@@ -144,7 +150,7 @@ final class RequestWarmUp {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (TimeoutException | ExecutionException e) {
-            // A slow machine serves clients before it is warm.
+            // On a slow machine, start serving clients without finishing the warm-up.
         }
         warmUp.end();
         return warmUp.answered.get();
@@ -188,7 +194,7 @@ final class RequestWarmUp {
         }
     }
 
-    /** Sends some requests, one after the other. Then the next client takes its turn. */
+    /** Sends a few sequential requests on one connection, then starts the next client. */
     private final class Client extends FixedAnswer {
         private int left = REQUESTS_PER_CONNECTION;
 

@@ -20,15 +20,19 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Lets one proxy replace another one without losing a connection: both listen with the same sockets for a while. The descriptors
- * travel outside this class. Thread-safe.
+ * Lets a new proxy replace an old proxy without losing connections, by temporarily sharing the listening sockets.
+ * Thread-safe.
  *
- * <p>The proxy that leaves calls {@link #offer}, and {@link #shareOnly} when the other one accepts connections. Then it can be
- * drained. The proxy that comes calls {@link #inherit}, and, when it can serve clients, {@link #accept}. When the other one has
- * left, it calls {@link #shareOnly} without an address.
+ * <ol>
+ * <li>The old proxy calls {@link #offer}, and the caller transfers the file descriptors.
+ * <li>The new proxy calls {@link #inherit}, and then {@link #accept} when it is ready to serve clients.
+ * <li>The old proxy calls {@link #shareOnly} and can then be drained.
+ * <li>After the old proxy has exited, the new proxy calls {@link #shareOnly} with an empty set.
+ * </ol>
  *
- * <p>Only one of them may read a UDP port, because the datagrams of a client belong together. So the proxy that leaves calls {@link
- * #handOver} when the other one accepts connections, and that one then calls {@link #takeOver}. In between, datagrams wait in the kernel.
+ * <p>Only one proxy may read a UDP port at a time, because all datagrams from a client must reach the same process.
+ * After step 2, the old proxy therefore calls {@link #handOver}, and the new proxy then calls {@link #takeOver}. The
+ * kernel queues datagrams in between.
  */
 public final class SocketHandover {
     private final Object lock;
@@ -36,7 +40,7 @@ public final class SocketHandover {
     private final Listeners listeners;
     private final TlsContextFactory tls;
 
-    /** @param lock of the proxy */
+    /** @param lock the lock that guards the proxy's state */
     SocketHandover(Object lock, SocketApi api, Listeners listeners, TlsContextFactory tls) {
         this.lock = lock;
         this.api = api;
@@ -44,14 +48,14 @@ public final class SocketHandover {
         this.tls = tls;
     }
 
-    /** Whether the sockets can be passed on. Only epoll can. */
+    /** Returns whether sockets can be handed over, which requires the epoll transport. */
     public boolean isSupported() {
         return api == SocketApi.EPOLL;
     }
 
     /**
-     * The file descriptors of all listeners, by address. From now on, closing a listener does not disturb another process that
-     * has them.
+     * Returns the file descriptors of all listeners by address and marks them as shared. Closing a shared listener does
+     * not affect another process that holds its descriptors.
      */
     public Map<ListenAddress, List<Integer>> offer() {
         synchronized (lock) {
@@ -65,9 +69,10 @@ public final class SocketHandover {
     }
 
     /**
-     * Leaves new TCP connections to the other proxy, after {@link #offer}. They wait in the kernel until that one accepts them.
+     * Pauses accepting TCP connections after {@link #offer}. The kernel queues new connections until the other proxy
+     * accepts them.
      *
-     * @param limit after which this proxy accepts connections again
+     * @param limit the time after which this proxy resumes accepting connections
      */
     public void leaveNewConnections(Duration limit) {
         synchronized (lock) {
@@ -79,14 +84,14 @@ public final class SocketHandover {
         }
     }
 
-    /** Sets at which addresses another process listens too. */
+    /** Sets the listening addresses that are shared with another process. */
     public void shareOnly(Set<ListenAddress> addresses) {
         synchronized (lock) {
             listeners.forEachOpen((address, sockets) -> sockets.share(addresses.contains(address)));
         }
     }
 
-    /** Addresses at which another process listens too. */
+    /** Returns the listening addresses that are shared with another process. */
     public Set<ListenAddress> shared() {
         synchronized (lock) {
             Set<ListenAddress> shared = new HashSet<>();
@@ -99,7 +104,10 @@ public final class SocketHandover {
         }
     }
 
-    /** Whether a UDP port leads to a tunnel that is not open yet. Its flows would pause, and are better left to the other proxy for now. */
+    /**
+     * Returns whether any UDP port forwards to a tunnel that is not open yet. If so, the new proxy should wait before
+     * taking over the UDP ports, because it could not deliver their datagrams.
+     */
     public boolean lacksTunnel() {
         synchronized (lock) {
             List<BoundPort> ports = new ArrayList<>();
@@ -111,7 +119,7 @@ public final class SocketHandover {
         }
     }
 
-    /** The keys with which clients resume TLS sessions. */
+    /** Returns the ticket keys used for TLS session resumption. */
     public List<byte[]> ticketKeys() {
         synchronized (lock) {
             return tls.ticketKeys();
@@ -119,11 +127,11 @@ public final class SocketHandover {
     }
 
     /**
-     * Uses the sockets and ticket keys of another proxy, which alone serves the clients until {@link #accept}. To be called before
-     * the first spec.
+     * Adopts the sockets and ticket keys of the old proxy, which keeps serving all clients until {@link #accept} is
+     * called. Must be called before the first spec is applied.
      *
-     * @param sockets file descriptors by address. Listeners with the same address take them instead of binding. Empty if there is no
-     *     other proxy
+     * @param sockets file descriptors by address, which listeners reuse instead of binding; empty if there is no old
+     *     proxy
      */
     public void inherit(Map<ListenAddress, List<Integer>> sockets, List<byte[]> ticketKeys) {
         synchronized (lock) {
@@ -136,7 +144,7 @@ public final class SocketHandover {
         }
     }
 
-    /** Serves clients from now on, and closes the inherited sockets that no listener needs. */
+    /** Starts accepting clients, and closes the inherited sockets that no listener needs. */
     public void accept() {
         synchronized (lock) {
             listeners.acceptInherited();
@@ -145,10 +153,10 @@ public final class SocketHandover {
     }
 
     /**
-     * Stops reading UDP ports.
+     * Stops reading the UDP ports so that the new proxy can take them over.
      *
-     * @param served addresses at which the other proxy listens too
-     * @return what it needs to go on at each of them. The descriptors still belong to this process
+     * @param served the addresses on which the new proxy also listens
+     * @return the state needed to resume each port; its descriptors are still owned by this process
      */
     public Map<InetSocketAddress, DatagramState> handOver(Set<ListenAddress> served) {
         synchronized (lock) {
@@ -157,10 +165,10 @@ public final class SocketHandover {
     }
 
     /**
-     * Reads the UDP ports from now on.
+     * Starts reading the UDP ports.
      *
-     * @param before from {@link #handOver} of the other proxy, with copies of the descriptors. Empty if that proxy has died, or if this one
-     *     takes back what it has handed over
+     * @param before the state that the other proxy returned from {@link #handOver}. Its file descriptors have been
+     *     duplicated. The map is empty if the other proxy has died, or if this proxy is taking back its own ports
      */
     public void takeOver(Map<InetSocketAddress, DatagramState> before) {
         synchronized (lock) {

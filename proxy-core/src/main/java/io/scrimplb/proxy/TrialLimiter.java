@@ -1,8 +1,8 @@
 package io.scrimplb.proxy;
 
 /**
- * Limits the trials that begin at one scan, and lets the next scan go on where the last one stopped. Otherwise a few hundred endpoints
- * that always fail could keep the others from being tried. Not thread-safe.
+ * Limits the number of probes started per scan, and makes each scan resume where the previous scan stopped. Otherwise,
+ * a few hundred permanently failing endpoints could starve the rest. Not thread-safe.
  */
 final class TrialLimiter {
     private final int most;
@@ -11,12 +11,12 @@ final class TrialLimiter {
     private int seen;
     private int begun;
 
-    /** @param most trials that begin at one scan */
+    /** @param most the maximum number of probes started per scan */
     TrialLimiter(int most) {
         this.most = most;
     }
 
-    /** A new scan begins. It passes the endpoints in the same order as the last one. */
+    /** Starts a new scan, which must visit the endpoints in the same order as the previous scan. */
     void scan() {
         first = next;
         next = 0;
@@ -24,12 +24,12 @@ final class TrialLimiter {
         begun = 0;
     }
 
-    /** Whether it is the turn of the next endpoint. */
+    /** Advances to the next endpoint and returns whether it may be probed in this scan. */
     boolean isTurn() {
         return seen++ >= first && begun < most;
     }
 
-    /** The trial of the last endpoint begins. */
+    /** Records that a probe was started for the current endpoint. */
     void begun() {
         if (++begun == most) {
             next = seen;

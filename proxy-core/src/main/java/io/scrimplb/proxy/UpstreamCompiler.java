@@ -38,11 +38,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns an {@link UpstreamSpec} into an {@link Upstream}. The result takes over what survives a swap from the previous upstream with the
- * same name: its {@link Upstream.State}, and the state and counters of its endpoints. The compiler itself remembers nothing.
+ * Compiles an {@link UpstreamSpec} into an {@link Upstream}. The result inherits the {@link Upstream.State}, endpoint
+ * state and counters of the previous upstream with the same name. The compiler itself is stateless.
  */
 final class UpstreamCompiler {
-    /** Endpoints that must be there already for a new one to start slowly. One alone may need its help at once. */
+    /**
+     * Minimum number of existing endpoints for slow start to apply to a new endpoint. If only one endpoint exists, it
+     * may be overloaded, so the new endpoint gets its full traffic immediately.
+     */
     private static final int OTHERS_FOR_SLOW_START = 2;
 
     private final int loops;
@@ -52,8 +55,8 @@ final class UpstreamCompiler {
 
     /**
      * @param loops the number of event loops
-     * @param tokens the names of endpoints in cookies
-     * @param rates the table that all rate limits share
+     * @param tokens generates the endpoint tokens for sticky cookies
+     * @param rates the table shared by all rate limits
      */
     UpstreamCompiler(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, ClientRates rates) {
         this.loops = loops;
@@ -67,8 +70,8 @@ final class UpstreamCompiler {
     }
 
     /**
-     * @param before the previous upstream with this name; null if there is none
-     * @param contexts existing TLS contexts; new ones are added
+     * @param before the previous upstream with this name, or null if there is none
+     * @param contexts a cache of TLS contexts, to which new contexts are added
      */
     Upstream compile(
             UpstreamSpec wanted, @Nullable Upstream before, Map<EndpointTlsSpec, EndpointTlsContexts> contexts) {
@@ -88,10 +91,11 @@ final class UpstreamCompiler {
                 wanted.health().check().flatMap(check -> SpecValidator.healthCheck(name, check, problems));
         Map<EndpointKey, HealthCheckSpec> checks = new HashMap<>();
         Map<EndpointKey, Endpoint> known = new HashMap<>();
-        // By address only: members that offer the same address share the counters.
+        // The counters are keyed by address only, so members that announce the same endpoint address use the same
+        // counters.
         Map<String, EndpointCounters> counters = new HashMap<>();
         if (before != null) {
-            // Existing connections use the old settings.
+            // Reuse endpoint state only if the settings are unchanged, because pooled connections use the old settings.
             boolean same = before.connection().equals(wanted.connection());
             for (Endpoint endpoint : before.endpoints()) {
                 if (same) {
@@ -113,7 +117,8 @@ final class UpstreamCompiler {
                         Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)));
                 state.slowStart(slowStart);
             } else if (state.health().has(EndpointFact.DISABLED) && spec.state() != AdminState.DISABLED) {
-                // Most likely the application was stopped meanwhile.
+                // The endpoint is being enabled again. Ramp up its traffic slowly, because the application was probably
+                // restarted in the meantime.
                 state.slowStart(slowStart);
             }
             spec.check()
@@ -168,8 +173,9 @@ final class UpstreamCompiler {
     }
 
     /**
-     * How endpoints that join now begin; null for at once. While the upstream is young, all its endpoints are new, or the proxy has just
-     * started and does not know how long they have been there.
+     * Returns the schedule for ramping up traffic to endpoints that are added now, or null if they get their full
+     * traffic immediately. There is no ramp-up in a recently created upstream. In that case either all endpoints are
+     * equally new, or the proxy has just started and cannot tell which endpoints are new.
      */
     private static @Nullable SlowStart slowStart(UpstreamSpec wanted, @Nullable Upstream before, long now) {
         long length = wanted.health().slowStart().toNanos();
@@ -183,7 +189,10 @@ final class UpstreamCompiler {
         return others >= OTHERS_FOR_SLOW_START ? new SlowStart(now, length) : null;
     }
 
-    /** An application is not served without a filter that may protect it. */
+    /**
+     * Compiles the upstream's filters. If a filter is invalid, all requests are rejected, because that filter may be
+     * protecting the application.
+     */
     private @Nullable FilterChain filters(UpstreamSpec wanted, @Nullable Upstream before, List<SpecProblem> problems) {
         if (wanted.filters().stream().anyMatch(filter -> filter.unconditional() instanceof CompressSpec)) {
             Compressors.loadLibraries();

@@ -9,38 +9,38 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the proxy does with the endpoints that one member has in one upstream.
+ * Describes how the proxy is using one member's endpoints in one upstream.
  *
- * @param upstream its full name
- * @param waiting requests and sessions that wait for an endpoint; 0 if none of these could take them, because all are out of service
- * @param activity changes whenever an attempt at these endpoints begins or ends
+ * @param upstream the full name of the upstream
+ * @param waiting the number of queued requests and sessions, or 0 if all of the member's endpoints are out of service
+ * @param activity a value that changes whenever an attempt on these endpoints starts or ends
  */
 public record UpstreamUsage(String upstream, int waiting, long activity, List<OfEndpoint> endpoints) {
     public UpstreamUsage {
         endpoints = List.copyOf(endpoints);
     }
 
-    /** Whether an endpoint gets new requests when it is not held. */
+    /** Indicates whether an endpoint receives new requests, assuming that its application is not paused or asleep. */
     public enum Role {
         SERVING,
-        /** Its weight is 0. */
+        /** The endpoint has weight 0. */
         STANDBY,
-        /** Another version serves. */
+        /** The endpoint is unused because another version is serving. */
         WAITING,
-        /** It has left the spec, and finishes its requests. */
+        /** The endpoint was removed from the spec and is finishing its requests. */
         WITHDRAWN
     }
 
     /**
-     * One endpoint.
+     * The usage of a single endpoint.
      *
-     * @param works whether it has accepted a connection, and no failure is known
-     * @param requests in flight, without the streams
-     * @param streams WebSockets and other sessions or responses that last
+     * @param works whether the endpoint has accepted a connection and has no known failure
+     * @param requests the number of requests in flight, excluding streams
+     * @param streams the number of WebSockets and other long-lived sessions or responses
      */
     public record OfEndpoint(String name, Role role, boolean works, int requests, int streams) {}
 
-    /** @param withdrawn endpoints of the member that earlier specs had in this upstream */
+    /** @param withdrawn the member's endpoints that have been removed from this upstream */
     static UpstreamUsage of(Upstream upstream, List<Endpoint> present, List<Endpoint> withdrawn) {
         List<OfEndpoint> all = new ArrayList<>();
         long activity = 0;
@@ -50,7 +50,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
             activity += endpoint.state().counters().begun()
                     + endpoint.state().counters().ended();
         }
-        // Event loops use the spec before until it is retired.
+        // Report a removed endpoint as serving until its retired flag is set. Until then, an event loop that still uses
+        // the previous spec may send requests to it.
         withdrawn.forEach(
                 endpoint -> all.add(of(endpoint, endpoint.state().retired() ? Role.WITHDRAWN : Role.SERVING)));
         boolean inService =
@@ -65,7 +66,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
                 && !health.ejection().isEjected()
                 && !health.has(EndpointFact.UNHEALTHY)
                 && !health.has(EndpointFact.UNCHECKED);
-        // In this order, a stream that ends meanwhile hides no request.
+        // Read inFlight before streams. In the opposite order, a stream that ends between the two reads would make the
+        // request count too low.
         int inFlight = state.inFlight();
         int streams = Math.min(inFlight, state.streams());
         return new OfEndpoint(endpoint.name(), role, works, inFlight - streams, streams);

@@ -1,14 +1,18 @@
 package io.scrimplb.proxy;
 
-/** Lets proxies find out together whether a version has stopped, or only one of them cannot reach it. Thread-safe; nothing blocks. */
+/**
+ * Lets a group of proxies determine whether an application version has stopped or is merely unreachable from one proxy.
+ * All methods are thread-safe and non-blocking.
+ */
 public interface VersionProbes {
-    /** @param listener runs on an event loop when an endpoint with a version is put aside; must not block */
+    /** @param listener called on an event loop when a versioned endpoint is ejected; must not block */
     void onEjection(Runnable listener);
 
     /**
-     * Sends a request to each endpoint of the serving versions that is not known to be down. One that refuses the connection is put aside.
+     * Sends a request to every endpoint of the serving versions that is not known to be down. Endpoints that refuse the
+     * connection are ejected.
      *
-     * @param answered runs on an event loop for each answer, whatever its status; must not block
+     * @param answered called on an event loop for each response, regardless of its status; must not block
      */
     void probe(String application, Runnable answered);
 }

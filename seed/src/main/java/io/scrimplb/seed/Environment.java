@@ -3,20 +3,20 @@ package io.scrimplb.seed;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads environment variables. Tests pass in their own. */
+/** Provides access to environment variables, so that tests can substitute their own values. */
 @FunctionalInterface
 public interface Environment {
-    /** The value of the variable, or null if it is not set. */
+    /** Returns the value of the variable, or null if it is not set. */
     @Nullable
     String variable(String name);
 
-    /** The value of the variable, or empty if it is not set or blank. */
+    /** Returns the trimmed value of the variable, or empty if it is unset or blank. */
     default Optional<String> get(String name) {
         String value = variable(name);
         return value == null || value.isBlank() ? Optional.empty() : Optional.of(value.strip());
     }
 
-    /** The environment of this process. */
+    /** Returns the environment of this process. */
     static Environment system() {
         return System::getenv;
     }

@@ -18,13 +18,13 @@ public final class ProviderConfig {
         this.config = config;
     }
 
-    /** A required string. */
+    /** Returns a required string value. */
     public String text(String key) throws SeedConfigException {
         return optionalText(key)
                 .orElseThrow(() -> new SeedConfigException("provider " + type + " needs '" + key + "'"));
     }
 
-    /** An optional string or number. A blank string counts as absent. */
+    /** Returns an optional string or number as text. A blank string counts as absent. */
     public Optional<String> optionalText(String key) throws SeedConfigException {
         JsonNode node = config.path(key);
         if (node.isMissingNode() || node.isNull()) {
@@ -37,7 +37,7 @@ public final class ProviderConfig {
         return text.isEmpty() ? Optional.empty() : Optional.of(text);
     }
 
-    /** A port, as a string or a number. */
+    /** Returns a port, which may be written as a string or a number. */
     public int port(String key, int defaultPort) throws SeedConfigException {
         Optional<String> text = optionalText(key);
         try {
@@ -47,7 +47,7 @@ public final class ProviderConfig {
         }
     }
 
-    /** A boolean, or a string {@code "true"} or {@code "false"}. */
+    /** Returns a boolean, which may also be written as the string {@code "true"} or {@code "false"}. */
     public boolean bool(String key, boolean defaultValue) throws SeedConfigException {
         JsonNode node = config.path(key);
         if (node.isMissingNode() || node.isNull()) {
@@ -60,7 +60,9 @@ public final class ProviderConfig {
         };
     }
 
-    /** A list of strings, or a single string. Empty if absent. */
+    /**
+     * Returns a list of strings. A single string is treated as a one-element list, and an absent key as an empty list.
+     */
     public List<String> texts(String key) throws SeedConfigException {
         JsonNode node = config.path(key);
         if (!node.isArray()) {
@@ -76,7 +78,7 @@ public final class ProviderConfig {
         return texts;
     }
 
-    /** An optional, absolute http or https URL. */
+    /** Returns an optional absolute http or https URL. */
     public Optional<URI> optionalHttpUrl(String key) throws SeedConfigException {
         Optional<String> text = optionalText(key);
         if (text.isEmpty()) {
@@ -89,7 +91,7 @@ public final class ProviderConfig {
                 return Optional.of(url);
             }
         } catch (URISyntaxException e) {
-            // Reported below, like a URL with another scheme.
+            // Fall through to the general error for an invalid URL.
         }
         throw new SeedConfigException(
                 "'" + key + "' must be an http or https URL such as https://host/path, without user and password");

@@ -3,13 +3,16 @@ package io.scrimplb.seed;
 import java.time.Duration;
 
 /**
- * How often a load balancer publishes its address.
+ * Specifies how often a load balancer publishes its address.
  *
- * @param period time between two pushes, at least 1 s
- * @param jitter each period is longer or shorter by a random time of at most this; 0 to {@code period}
+ * @param period the interval between pushes, at least 1 s
+ * @param jitter the maximum random deviation from the period, from 0 to {@code period}
  */
 public record PushSchedule(Duration period, Duration jitter) {
-    /** A seed is removed after this many periods without a push from its owner. */
+    /**
+     * A load balancer's address is removed from the seed store if that load balancer has not published it for this many
+     * periods.
+     */
     public static final int PRUNE_PERIODS = 10;
 
     /** @throws IllegalArgumentException if a value is out of range */

@@ -6,7 +6,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Runs tasks one after another on one thread. Tests use one with a virtual clock. */
+/** Runs delayed tasks sequentially on one thread. Tests substitute a timer with a virtual clock. */
 interface PushTimer extends AutoCloseable {
     /** Runs the task after the delay, unless the timer is closed by then. */
     void after(Duration delay, Runnable task);
@@ -15,7 +15,7 @@ interface PushTimer extends AutoCloseable {
     @Override
     void close();
 
-    /** A timer with its own daemon thread. */
+    /** Creates a timer with its own daemon thread. */
     static PushTimer onOwnThread(String threadName) {
         ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, threadName);
@@ -29,7 +29,7 @@ interface PushTimer extends AutoCloseable {
                 try {
                     executor.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
                 } catch (RejectedExecutionException e) {
-                    // The timer is closed.
+                    // Drop the task, because the timer is closed.
                 }
             }
 

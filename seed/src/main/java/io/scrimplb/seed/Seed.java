@@ -27,9 +27,9 @@ public record Seed(String address, int port, @Nullable Instant updated) {
     }
 
     /**
-     * Reads {@code host}, {@code host:port}, {@code [v6]}, {@code [v6]:port} or a bare IPv6 address.
+     * Parses {@code host}, {@code host:port}, {@code [v6]}, {@code [v6]:port} or a bare IPv6 address.
      *
-     * @throws IllegalArgumentException if it is none of these; the message is one line
+     * @throws IllegalArgumentException with a one-line message if the text has none of these forms
      */
     public static Seed parse(String text, int defaultPort) {
         String trimmed = text.strip();
@@ -56,9 +56,9 @@ public record Seed(String address, int port, @Nullable Instant updated) {
     }
 
     /**
-     * Reads a port, 1 to 65535.
+     * Parses a port number from 1 to 65535.
      *
-     * @throws IllegalArgumentException if it is not a port
+     * @throws IllegalArgumentException if the text is not a valid port
      */
     public static int port(String text) {
         String digits = text.strip();
@@ -69,17 +69,19 @@ public record Seed(String address, int port, @Nullable Instant updated) {
         return port;
     }
 
-    /** Whether both seeds have the same address and port. Ignores spelling and {@code updated}. */
+    /**
+     * Returns whether both seeds have the same address and port, ignoring differences in notation and {@code updated}.
+     */
     public boolean sameMember(Seed other) {
         return port == other.port && member().equals(other.member());
     }
 
-    /** Address and port in a form that is the same for every spelling. */
+    /** Returns the address and port in a canonical form for comparison. */
     String member() {
         return IpLiteral.canonical(address) + " " + port;
     }
 
-    /** {@code address:port}, with an IPv6 address in brackets. */
+    /** Returns {@code address:port}, with an IPv6 address in brackets. */
     public String hostPort() {
         return IpLiteral.withPort(address, port);
     }

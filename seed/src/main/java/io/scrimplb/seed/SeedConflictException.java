@@ -1,6 +1,9 @@
 package io.scrimplb.seed;
 
-/** Another member changed the seed object since it was read. Read, merge and write again. */
+/**
+ * Thrown if another member has changed the seed object since it was read. The caller should read, merge and write
+ * again.
+ */
 public final class SeedConflictException extends SeedException {
     private static final long serialVersionUID = 1;
 

@@ -1,6 +1,9 @@
 package io.scrimplb.seed;
 
-/** The store has an object that is not a seed object. Carries its version, so that a push can overwrite it. */
+/**
+ * Thrown if the stored seed list cannot be parsed. The exception carries the stored object's version, such as its ETag,
+ * which a conditional write needs in order to replace the object.
+ */
 public final class SeedCorruptException extends SeedException {
     private static final long serialVersionUID = 1;
     private final transient SeedVersion version;
@@ -10,7 +13,7 @@ public final class SeedCorruptException extends SeedException {
         this.version = version;
     }
 
-    /** The version of the corrupt object. */
+    /** Returns the version of the corrupt object. */
     public SeedVersion version() {
         return version;
     }

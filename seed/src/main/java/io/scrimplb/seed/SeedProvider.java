@@ -8,25 +8,27 @@ import java.util.Optional;
  * up to 15 s, so do not call it on an event loop.
  */
 public interface SeedProvider {
-    /** The provider's type in the configuration, such as {@code s3}. */
+    /** Returns the provider type as written in the configuration, such as {@code s3}. */
     String type();
 
-    /** Where the seeds are, for messages. Never contains a secret. */
+    /** Returns the location of the seeds for use in messages. It never contains a secret. */
     String location();
 
-    /** Whether the source is reached over the network, so that it is for members on several machines. */
+    /**
+     * Returns whether the source is accessed over the network, which implies that the cluster spans several machines.
+     */
     default boolean isRemote() {
         return false;
     }
 
     /**
-     * Reads the seeds, in the order of the source. Empty if the source has none or does not exist yet.
+     * Reads the seeds in source order. Returns an empty list if the source has no seeds or does not exist yet.
      *
      * @throws SeedException if the source cannot be read or does not contain a seed object
      */
     List<Seed> seeds() throws SeedException;
 
-    /** The store to which load balancers publish their address. Empty if the source is read only. */
+    /** Returns the store to which load balancers publish their addresses, or empty if the source is read-only. */
     default Optional<SeedStore> store() {
         return Optional.empty();
     }

@@ -17,14 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes a load balancer's own address in a store: at the start and then once per period. Each push reads the seed
- * object, merges the own address into it and writes it back. After a conflict with another writer, the push is retried
- * at once. After an error, it is retried after 1 s, 2 s, 4 s and so on, up to the period.
+ * Publishes a load balancer's address to a store at startup and then periodically. Each push reads the seed object,
+ * merges in the address and writes the object back. A write conflict is retried almost immediately. Other errors are
+ * retried with exponential backoff, from 1 s up to the period.
  *
- * <p>Many S3-compatible stores ignore the condition of a write, or check it in a separate step, so that a concurrent
- * writer can remove an entry. The publisher therefore reads the object again shortly after the first push and after
- * every push that followed a problem. If its entry is missing, it pushes again, at most {@link #MAX_REPEATS} times: a
- * store that drops writes, or a cache in front of it, looks the same.
+ * <p>Many S3-compatible stores do not reliably detect write conflicts, so another writer can erase the address. The
+ * first push, and any push after a problem, is therefore verified by reading the object back.
+ *
+ * <p>If the address is missing, the push is repeated up to {@link #MAX_REPEATS} times. Beyond that, the cause is more
+ * likely a stale cache or a store that drops writes.
  *
  * <p>All work runs on the publisher's own daemon thread. {@link #status} may be called from any thread.
  */
@@ -32,19 +33,21 @@ public final class SeedPublisher implements AutoCloseable {
     /** The longest time that {@link #withdraw} takes. */
     public static final Duration WITHDRAW_LIMIT = Duration.ofSeconds(2);
 
-    /**
-     * Attempts of one push before conflicts count as an error. Enough for a dozen load balancers that start together.
-     */
+    /** Number of conflicts after which a push fails. This is enough for a dozen load balancers that start together. */
     static final int MAX_ATTEMPTS = 12;
 
-    /** Longest pause after the first conflict. Grows by as much with each further conflict. */
+    /** Maximum retry delay after the first conflict. It increases by the same amount with each further conflict. */
     static final int CONFLICT_BACKOFF_MILLIS = 60;
 
-    /** How often a push is repeated because its entry is missing. */
+    /**
+     * Maximum number of times that the address is written again because it was missing when the store was read back.
+     */
     static final int MAX_REPEATS = 3;
 
     /**
-     * Shortest pause before the entry is checked; the longest is twice that. Other writers need less time for a write.
+     * Minimum delay between writing this load balancer's address and reading it back to verify the write. The actual
+     * delay is random and up to twice as long. By then, any concurrent write that could overwrite the address has
+     * finished.
      */
     private static final Duration CHECK_AFTER = Duration.ofMillis(500);
 
@@ -65,22 +68,31 @@ public final class SeedPublisher implements AutoCloseable {
     /**
      * The state of a publisher.
      *
-     * @param lastSuccess when the own address was last published; empty if never
-     * @param lastError one line that describes the current problem; empty if there is none
+     * @param lastSuccess when the address was last published; empty if it never was
+     * @param lastError a one-line description of the current problem, if any
      */
     public record Status(Optional<Instant> lastSuccess, Optional<String> lastError) {}
 
-    /** Is told of every attempt to push. Called on the publisher's thread; must not block or throw. */
+    /**
+     * Receives the result of every push attempt. It is called on the publisher's thread and must not block or throw.
+     */
     @FunctionalInterface
     public interface Listener {
-        /** @param provider the provider's type, such as {@code s3} */
+        /**
+         * Called after a push attempt.
+         *
+         * @param provider the provider type, such as {@code s3}
+         */
         void pushed(String provider, PushResult result);
     }
 
     // Used only on the timer's thread.
     private int failuresInARow;
     private int repeats;
-    /** Whether the entry was missing after the last repeated push. A push then counts only once the entry is seen. */
+    /**
+     * True if this load balancer wrote its address repeatedly and still did not find it in the store. While this flag
+     * is set, a write counts as successful only after the address has been read back.
+     */
     private boolean unseen;
 
     private boolean corruptionLogged;
@@ -100,9 +112,9 @@ public final class SeedPublisher implements AutoCloseable {
     }
 
     /**
-     * Starts to publish. The first push starts at once, in the background.
+     * Starts publishing. The first push begins immediately in the background.
      *
-     * @return empty if the provider is read only
+     * @return the publisher, or empty if the provider is read-only
      */
     public static Optional<SeedPublisher> start(
             SeedProvider provider, OwnSeed own, PushSchedule plan, Listener listener) {
@@ -164,7 +176,7 @@ public final class SeedPublisher implements AutoCloseable {
         }
     }
 
-    /** Waits for the next push. Pushes earlier if the own address changes. */
+    /** Schedules the next push, which happens early if this load balancer's address changes. */
     private void rest(Duration left) {
         Duration look = own.pollInterval();
         Duration step = look.isZero() || look.compareTo(left) > 0 ? left : look;
@@ -182,13 +194,14 @@ public final class SeedPublisher implements AutoCloseable {
         try {
             return last != null && !own.get().sameMember(last);
         } catch (SeedException | RuntimeException e) {
-            // The next push reports the error.
+            // Assume that the address is unchanged. If the error persists, the next push reports it.
             return false;
         }
     }
 
     /**
-     * Pushes again if the own entry is missing, up to {@link #MAX_REPEATS} times. Otherwise waits for the next period.
+     * Checks that this load balancer's address is still in the store. If the address is missing, pushes it again, up to
+     * {@link #MAX_REPEATS} times. If no repeat is needed or allowed, waits for the next periodic push.
      */
     private void check(Seed seed) {
         if (closed) {
@@ -198,13 +211,14 @@ public final class SeedPublisher implements AutoCloseable {
         try {
             wiped = store.read().seeds().seeds().stream().noneMatch(seed::sameMember);
         } catch (Throwable e) {
-            // The next push reports the error.
+            // Skip the verification. If the store stays unreadable, the next push reports it.
             rest(nextPeriod());
             return;
         }
         if (wiped && !unseen && repeats < MAX_REPEATS) {
             repeats++;
-            // As a second attempt, so that this push is checked too.
+            // Start at attempt 2, so that the push counts as a retry. Unlike a first attempt, a retry is always
+            // verified by reading the entry back.
             time.timer().after(Duration.ZERO, () -> push(2));
             return;
         }
@@ -230,7 +244,7 @@ public final class SeedPublisher implements AutoCloseable {
 
     private void seen(Seed seed) {
         unseen = false;
-        // One log line covers other errors that have ended with this.
+        // Reset the failure count now, or succeeded() would log the recovery a second time.
         failuresInARow = 0;
         log.info("{} is listed in {} again", seed.hostPort(), provider.location());
         succeeded(seed);
@@ -297,8 +311,8 @@ public final class SeedPublisher implements AutoCloseable {
     }
 
     /**
-     * Stops publishing and removes the own entry from the store, for a clean shutdown. Waits for
-     * {@link #WITHDRAW_LIMIT} at most. If the entry is still there by then, the other load balancers remove it later.
+     * Stops publishing and removes this load balancer's entry, for a clean shutdown. Waits for at most {@link
+     * #WITHDRAW_LIMIT}. If the removal fails, other load balancers prune the entry later.
      *
      * @return whether the entry was removed
      */
@@ -348,7 +362,7 @@ public final class SeedPublisher implements AutoCloseable {
         time.timer().close();
     }
 
-    /** The result of one attempt to publish the own address. */
+    /** The result of one attempt to publish this load balancer's address. */
     public enum PushResult {
         /** The address is in the store. */
         OK,
@@ -357,23 +371,26 @@ public final class SeedPublisher implements AutoCloseable {
         /** Another member wrote at the same time. The push is retried at once. */
         CONFLICT;
 
-        /** The value of the metric label {@code result}. */
+        /** Returns the value for the metric label {@code result}. */
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** The address that this load balancer publishes. It is asked for before every push, because it may change. */
+    /**
+     * Supplies the address that this load balancer publishes. It is called before every push, because the address may
+     * change.
+     */
     @FunctionalInterface
     public interface OwnSeed {
         /**
-         * The current address and port.
+         * Returns the current address and port.
          *
-         * @throws SeedException if the address is unknown at the moment; the push fails and is retried
+         * @throws SeedException if the address is currently unknown; the push then fails and is retried
          */
         Seed get() throws SeedException;
 
-        /** How often to check for a new address between two pushes. Zero: only when a push is due. */
+        /** Returns how often to check for an address change between pushes, or zero to disable these checks. */
         default Duration pollInterval() {
             return Duration.ZERO;
         }

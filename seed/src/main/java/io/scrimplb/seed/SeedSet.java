@@ -34,7 +34,7 @@ public final class SeedSet {
     /** Size limit of the object. 1,000 entries need about 80 KiB; the rest is room for unknown fields. */
     public static final int MAX_BYTES = 1 << 20;
 
-    /** The most entries that are written. The ones with the oldest {@code updated} are dropped first. */
+    /** Maximum number of entries written. The least recently updated entries are dropped first. */
     public static final int MAX_SEEDS = 1000;
 
     private static final String SEEDS = "seeds";
@@ -50,7 +50,7 @@ public final class SeedSet {
         this.root = root;
     }
 
-    /** An object without seeds. */
+    /** Returns a seed object with no seeds. */
     public static SeedSet empty() {
         ObjectNode root = JSON.createObjectNode();
         root.putArray(SEEDS);
@@ -102,9 +102,7 @@ public final class SeedSet {
                 version);
     }
 
-    /**
-     * At most {@link #MAX_SEEDS} seeds in the order of the object, without duplicates and entries that cannot be read.
-     */
+    /** Returns up to {@link #MAX_SEEDS} seeds in document order, skipping duplicates and invalid entries. */
     public List<Seed> seeds() {
         Map<String, Seed> seeds = new LinkedHashMap<>();
         for (JsonNode entry : entries()) {
@@ -120,7 +118,7 @@ public final class SeedSet {
         return (ArrayNode) root.path(SEEDS);
     }
 
-    /** The JSON document. */
+    /** Serializes the seed object as JSON. */
     public byte[] toJson() {
         try {
             return JSON.writeValueAsBytes(root);
@@ -130,11 +128,14 @@ public final class SeedSet {
     }
 
     /**
-     * Adds or renews the own seed, and removes seeds that were not renewed for {@code pruneAfter}.
+     * Returns a copy in which {@code own} is added or renewed, and seeds not renewed within {@code pruneAfter} are
+     * removed.
      *
-     * <p>An entry without a valid {@code updated} is kept: the original Scrimp LB writes such entries and never renews
-     * them. An {@code updated} in the future comes from a wrong clock. It is set to {@code now}, so that the entry of a
-     * dead member does not stay for years.
+     * <p>An entry without a valid {@code updated} time is kept. It may belong to a live member that runs the original
+     * Scrimp LB, which writes no timestamps.
+     *
+     * <p>An {@code updated} time in the future is reset to {@code now}. Otherwise, an entry written with a wrong clock
+     * might not expire for years.
      */
     public SeedSet merge(Seed own, Instant now, Duration pruneAfter) {
         ObjectNode merged = root.deepCopy();
@@ -167,7 +168,7 @@ public final class SeedSet {
         return new SeedSet(merged).withinLimits(own);
     }
 
-    /** Removes the own seed, when the member leaves. */
+    /** Returns a copy without the given seed. */
     public SeedSet without(Seed own) {
         ObjectNode copy = root.deepCopy();
         ArrayNode kept = JSON.createArrayNode();
@@ -206,7 +207,7 @@ public final class SeedSet {
         oldestFirst.removeIf(entry -> read(entry).filter(own::sameMember).isPresent());
         oldestFirst.sort(Comparator.comparing(SeedSet::age));
         int surplus = entries.size() - MAX_SEEDS;
-        // By identity, because two entries may be equal.
+        // Compare by identity, because two entries may be equal.
         Set<JsonNode> dropped = Collections.newSetFromMap(new IdentityHashMap<>());
         for (JsonNode entry : oldestFirst) {
             if (surplus <= 0 && excess <= 0) {

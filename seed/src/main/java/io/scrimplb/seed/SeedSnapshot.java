@@ -7,7 +7,7 @@ package io.scrimplb.seed;
  * @param version the version to pass to {@link SeedStore#write}
  */
 public record SeedSnapshot(SeedSet seeds, SeedVersion version) {
-    /** There is no object yet. */
+    /** Returns the snapshot for a seed object that does not exist yet. */
     public static SeedSnapshot absent() {
         return new SeedSnapshot(SeedSet.empty(), new SeedVersion.Absent());
     }

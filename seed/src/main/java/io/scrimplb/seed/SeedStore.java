@@ -1,6 +1,8 @@
 package io.scrimplb.seed;
 
-/** The part of a provider that can be written. Thread-safe. Calls block until the source answers or times out. */
+/**
+ * Read and write access to a provider's seed object. Thread-safe. Calls block until the source responds or times out.
+ */
 public interface SeedStore {
     /**
      * Reads the seed object.

@@ -1,11 +1,11 @@
 package io.scrimplb.seed;
 
 /**
- * The version of a seed object when it was read. A store refuses a write if the object has another version by then, so
- * that two writers do not overwrite each other.
+ * The version that a seed object had when it was read. A store refuses a later write if the version has changed in the
+ * meantime. This keeps two writers from overwriting each other's changes.
  */
 public sealed interface SeedVersion {
-    /** There was no object. The write must create it. */
+    /** The seed object did not exist. A write succeeds only if the object still does not exist. */
     record Absent() implements SeedVersion {}
 
     /** There was an object, but the store has no versions. The write cannot be conditional. */

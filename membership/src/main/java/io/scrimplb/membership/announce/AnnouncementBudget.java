@@ -11,23 +11,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the heap for announcements on a load balancer. Every backend has a small budget of its own, so that others
- * cannot lock it out. Larger announcements also use a shared budget: one for all members with join tokens, and one for
- * all members with the cluster secret. Not thread-safe.
+ * Limits the heap that a load balancer uses to store announcements. For scale, ten applications with ten domains each
+ * take 10 KiB. Not thread-safe.
  *
- * <p>Ten applications with ten domains each take 10 KiB.
+ * <p>Each backend has a small allowance that other backends cannot use up. Anything beyond it comes from a shared
+ * budget. Members with join tokens share one such budget, and members with the cluster secret share another.
  */
 final class AnnouncementBudget {
-    /** For each backend, bytes of heap. */
+    /** The heap budget of each backend, in bytes. */
     static final long OWN_BYTES = 16L * 1024;
-    /** Shared by all members with join tokens, bytes of heap. */
+    /** The heap budget shared by all members with join tokens, in bytes. */
     final long tokensBytes;
-    /** Shared by all members with the cluster secret, bytes of heap. */
+    /** The heap budget shared by all members with the cluster secret, in bytes. */
     final long secretBytes;
 
-    /** Heap of an application without its strings, bytes; measured with compressed references. */
+    /** Heap size of an application excluding its strings, measured with compressed references. */
     private static final int APPLICATION_BYTES = 256;
-    /** Heap of a string in a list without its characters, bytes. */
+    /** Heap overhead of a string in a list, excluding its characters. */
     private static final int STRING_BYTES = 56;
 
     private record Reservation(boolean token, long sharedBytes) {}
@@ -36,15 +36,19 @@ final class AnnouncementBudget {
     private long tokens;
     private long secrets;
 
-    /** @param applicationHeapBytes heap for applications. An announcement is a small part of what an application takes */
+    /**
+     * Creates the budget.
+     *
+     * @param applicationHeapBytes the total heap for applications, of which announcements are only a small part
+     */
     AnnouncementBudget(long applicationHeapBytes) {
         tokensBytes = applicationHeapBytes / 16;
         secretBytes = applicationHeapBytes / 8;
     }
 
     /**
-     * Reserves room for a new announcement of a backend, in place of its last one. Returns false if there is none; the
-     * last one then keeps its room.
+     * Reserves memory for a backend's new announcement, replacing its previous reservation. If the budget is exhausted,
+     * returns false and keeps the previous reservation.
      *
      * @param token whether the backend has a join token
      */
@@ -65,9 +69,9 @@ final class AnnouncementBudget {
     }
 
     /**
-     * Frees the room of all other backends.
+     * Releases the reservations of backends that have left.
      *
-     * @param present ids of the backends that stay
+     * @param present the ids of the remaining backends
      */
     void retain(Set<String> present) {
         List.copyOf(taken.keySet()).stream().filter(id -> !present.contains(id)).forEach(this::leave);
@@ -88,7 +92,7 @@ final class AnnouncementBudget {
         }
     }
 
-    /** Estimated heap of an announcement, bytes. */
+    /** Returns the estimated heap size of an announcement, in bytes. */
     static long weight(Announcement announcement) {
         long bytes = 0;
         for (Application application : announcement.applications()) {

@@ -33,16 +33,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member's part in the exchange of announcements: what it sends when the view changes, when a message arrives and
- * when time passes. One thread calls it, and it calls the events on that thread. Only the counters are thread-safe.
+ * Implements the announcement protocol for one member, reacting to view changes, messages and timers. It must be used
+ * by a single thread and fires events on that thread. Only the counters are thread-safe.
  */
 public final class AnnouncementExchange {
     /**
-     * The sender of a message, as its connection proved it.
+     * The authenticated sender of a message.
      *
-     * @param id of the member, as in the view
-     * @param grant what its certificate allows; {@link Grant#FULL} in a cluster without a secret
-     * @param address IP address at the other end of its connection
+     * @param id the member's id in the view
+     * @param grant the permissions in its certificate; {@link Grant#FULL} in a cluster without a secret
+     * @param address the remote IP address of its connection
      */
     public record Sender(String id, Grant grant, Optional<InetAddress> address, CredentialRef credential) {
         MemberFacts facts() {
@@ -77,6 +77,8 @@ public final class AnnouncementExchange {
     private ClusterView view;
 
     /**
+     * Creates the exchange.
+     *
      * @param token whether this member has a join token
      */
     public AnnouncementExchange(
@@ -94,10 +96,10 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Applies a new view, and sends new members what they need.
+     * Applies a new view and sends the current state to new members.
      *
-     * @param merged whether partitions merged
-     * @param now milliseconds of any clock that does not go backwards
+     * @param merged whether partitions have merged
+     * @param now the time in milliseconds from a monotonic clock
      */
     public void viewChanged(ClusterView next, boolean merged, long now) {
         ClusterView previous = view;
@@ -135,7 +137,11 @@ public final class AnnouncementExchange {
         }
     }
 
-    /** A load balancer joins before it has read its applications. If it announced none meanwhile, the others would drop those of its last run. */
+    /**
+     * Returns whether this member is ready to announce. A load balancer joins the cluster before it has read its own
+     * applications. If it sent an empty announcement then, its peers would drop the applications that it announced
+     * before restarting.
+     */
     private boolean speaks() {
         return view.self().role() == Role.BACKEND || !own.current().equals(Announcement.NONE);
     }
@@ -169,7 +175,7 @@ public final class AnnouncementExchange {
         problems.set(next, now);
     }
 
-    /** Answers a member that drains. */
+    /** Sends drain progress to a draining member. */
     public void progress(String memberId, DrainProgress progress) {
         view.member(memberId).ifPresent(to -> deliver(to, new WireMessage.Progress(progress)));
     }
@@ -184,7 +190,10 @@ public final class AnnouncementExchange {
         view.member(memberId).ifPresent(to -> deliver(to, new WireMessage.Answer(placement)));
     }
 
-    /** A load balancer with applications also talks to itself. */
+    /**
+     * Sends a message, delivering it locally if the recipient is this member. That happens when a load balancer has its
+     * own applications.
+     */
     private void deliver(Member to, WireMessage message) {
         if (!isSelf(to)) {
             messages.send(to, codec.encode(message));
@@ -195,7 +204,7 @@ public final class AnnouncementExchange {
         }
     }
 
-    /** Passes on a message that changes nothing here. */
+    /** Forwards a message that affects no local state to the event listener. */
     private void passOn(Member sender, WireMessage message) {
         if (message instanceof WireMessage.Report report) {
             events.reported(sender, report.problems());
@@ -213,10 +222,10 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Sends a note to another load balancer. Nobody else gets it: the roles in the view are those that the connections
-     * proved, and the transport sends a message only over a connection that proved the receiver's id.
+     * Sends a message to another load balancer. A backend cannot intercept the message: the roles in the view are
+     * authenticated, and the message is only sent over a connection authenticated with the recipient's id.
      *
-     * @throws IllegalArgumentException if the topic is malformed or the content too long
+     * @throws IllegalArgumentException if the topic is malformed or the content is too long
      */
     public void send(String loadBalancerId, String topic, String content) {
         if (!WireLimits.TOPIC.matcher(topic).matches() || content.length() > WireLimits.MESSAGE_CHARS) {
@@ -230,9 +239,9 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Reports problems to a backend, in addition to those that are found here.
+     * Reports problems to a backend, in addition to the problems detected by this class.
      *
-     * @param problems the complete list; empty if there are none
+     * @param problems the complete list, possibly empty
      */
     public void report(String backendId, List<String> problems, long now) {
         if (view.member(backendId).filter(member -> !isSelf(member)).isPresent()) {
@@ -244,7 +253,7 @@ public final class AnnouncementExchange {
         return view.member(id).filter(member -> member.role() == Role.BACKEND).isPresent();
     }
 
-    /** Sends the questions, reports and conditions that are due. */
+    /** Sends the queries, reports and conditions that are due. */
     public void runDue(long now) {
         condition.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
         problems.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
@@ -255,7 +264,7 @@ public final class AnnouncementExchange {
         }
     }
 
-    /** When {@link #runDue} has something to do next; empty if never. */
+    /** Returns when {@link #runDue} next has work, or empty if nothing is scheduled. */
     public OptionalLong nextDue() {
         OptionalLong first = OptionalLong.empty();
         for (OptionalLong due :
@@ -267,7 +276,7 @@ public final class AnnouncementExchange {
         return first;
     }
 
-    /** A connection with a member opened. Its address may be new. */
+    /** Handles a new connection with a member, whose address may have changed. */
     public void connected(Sender from, long now) {
         if (view.member(from.id())
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
@@ -281,15 +290,16 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * A message arrived.
+     * Handles a received message.
      *
-     * @param now milliseconds of any clock that does not go backwards
+     * @param now the time in milliseconds from a monotonic clock
      */
     public void received(Sender from, byte[] bytes, long now) {
         Grant grant = from.grant();
         Optional<Member> sender = view.member(from.id());
         if (sender.isEmpty()) {
-            // The sender has just left, or is not in the view yet. Backends are asked when they are.
+            // The sender has just left or is not in the view yet. Ignoring the message loses nothing, because a backend
+            // is asked for its announcement once it appears in the view.
             ignored.increment();
             return;
         }
@@ -313,7 +323,7 @@ public final class AnnouncementExchange {
         }
     }
 
-    /** Whether to read a message of a backend at all. */
+    /** Returns whether a backend's message passes the role, rate and size checks that precede parsing. */
     private boolean readsFrom(Member sender, Grant grant, int bytes, long now) {
         if (view.self().role() == Role.BACKEND) {
             complain(sender, "a backend must not send messages to another backend");
@@ -330,7 +340,7 @@ public final class AnnouncementExchange {
         return true;
     }
 
-    /** A member with a join token sent a message that is too large for it. */
+    /** Handles a message that exceeds the size limit for members with a join token. */
     public void tooLarge(String senderId, long now) {
         hostile.increment();
         if (isBackend(senderId)) {
@@ -351,12 +361,12 @@ public final class AnnouncementExchange {
         });
     }
 
-    /** A message was dropped because too many waited. Asks its sender again. */
+    /** Schedules a new query to a member whose message was dropped because the queue was full. */
     public void dropped(String senderId, long now) {
         backends.messageDropped(senderId, now);
     }
 
-    /** A message was refused before it was read. */
+    /** Records a message that was rejected before parsing. */
     public void refused(String senderId, String why) {
         view.member(senderId).ifPresentOrElse(sender -> complain(sender, why), hostile::increment);
     }
@@ -382,7 +392,8 @@ public final class AnnouncementExchange {
         } else if (message instanceof WireMessage.Query query) {
             if (speaks()) {
                 messages.send(sender, codec.encode(own.answer(query.known())));
-                // A condition that came before the announcement was dropped.
+                // Resend this backend's condition report, which carries its drain request. The load balancer discards
+                // such a report if it arrives before the announcement.
                 condition.whileAsking().ifPresent(again -> messages.send(sender, codec.encode(again)));
             }
         } else if (message instanceof WireMessage.Condition told) {
@@ -409,7 +420,7 @@ public final class AnnouncementExchange {
         }
     }
 
-    /** Why a member of one role may not send this message to a member of the other; empty if it may. */
+    /** Returns an error if this message type may not be sent between the given roles. */
     private static Optional<String> violation(WireMessage message, Role from, Role to) {
         if (message instanceof WireMessage.Query
                 || message instanceof WireMessage.Report

@@ -27,55 +27,62 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a load balancer knows about the applications of the other members, and when to ask each of them. Not thread-safe. Times are
- * milliseconds of any clock that does not go backwards.
+ * Holds a load balancer's copy of the other members' announcements and schedules queries to those members. Times are
+ * milliseconds from a monotonic clock. Not thread-safe.
  */
 public final class BackendTable {
     /**
-     * A backend to ask.
+     * A query to send to a backend.
      *
-     * @param knownRevision the revision that this load balancer has, {@link WireMessage#NOTHING_KNOWN} for none
+     * @param knownRevision the revision that this load balancer has, or {@link WireMessage#NOTHING_KNOWN}
      */
     public record Question(Member backend, long knownRevision) {}
 
     /**
-     * What is known about a backend.
+     * A backend's announcement and verified facts.
      *
-     * @param facts what its connection proved: the one with this load balancer, or with the one that reported it
+     * @param facts what was verified when the backend connected to this load balancer. For a relayed announcement, the
+     *     relaying load balancer did the verification
      */
     public record Known(Announcement announcement, MemberFacts facts) {}
 
     private static final String NO_ROOM = "its applications need more memory than this load balancer has for the"
             + " announcements of all members; its last announcement stays in use: announce fewer domains and paths";
 
-    /** Most backends that are used. Further ones are ignored until others leave. */
+    /** Maximum number of backends. Additional backends are ignored until others leave. */
     static final int MAX_BACKENDS = 1_000;
 
-    /** Messages of one backend that are read at once. After that, one every {@link #PAUSE_MILLIS}. */
+    /**
+     * Number of messages that a backend may send in a burst. After that, it may send one message every {@link
+     * #PAUSE_MILLIS}.
+     */
     static final int BURST = 8;
 
     static final long PAUSE_MILLIS = 250;
 
     /**
-     * Changes of a backend's problems that are logged at once. After that, one every {@link #LOG_MILLIS}. Otherwise a
-     * backend could fill the log.
+     * Burst size for logging changes to a backend's problems. After the burst, one change is logged every {@link
+     * #LOG_MILLIS}, so that a backend cannot flood the log.
      */
     static final int LOG_BURST = 5;
 
     static final long LOG_MILLIS = 60_000;
 
-    /** Time until a new backend is asked, ms. Normally it announces by itself before that. */
+    /**
+     * Delay before a new backend is asked for its announcement. The backend normally sends the announcement unasked
+     * within this time.
+     */
     static final long FIRST_MILLIS = 50;
 
-    /** Time after the first unanswered question, ms. Doubled each time, up to the longest. */
+    /** Initial retry delay for an unanswered query. It doubles on each retry, up to the maximum. */
     static final long BACKOFF_MILLIS = 100;
 
     static final long MAX_BACKOFF_MILLIS = 5_000;
 
-    /** Time until a backend that has answered is asked again, ms, in case an announcement was lost. */
+    /** Interval for querying a backend again after it has responded, in case an announcement was lost. */
     static final long CONFIRMED_MILLIS = 60_000;
 
-    /** Each time varies by up to this fraction, so that many members do not act at the same time. */
+    /** Delays vary randomly by up to this fraction, so that members do not act in lockstep. */
     private static final double JITTER = 0.2;
 
     private final AnnouncementBudget budget;
@@ -83,18 +90,22 @@ public final class BackendTable {
     private int leftOut;
     private final RandomGenerator random;
 
-    /** @param applicationHeapBytes as in {@link io.scrimplb.membership.MembershipSpec} */
+    /**
+     * Creates an empty table.
+     *
+     * @param applicationHeapBytes see {@link io.scrimplb.membership.MembershipSpec}
+     */
     public BackendTable(RandomGenerator random, long applicationHeapBytes) {
         this.budget = new AnnouncementBudget(applicationHeapBytes);
         this.random = random;
     }
 
     /**
-     * Applies a new view. New backends are asked soon. Those that left are forgotten, so that they are asked again when
-     * they return.
+     * Applies a new view. New backends are scheduled for a query. Backends that left are removed, so they are queried
+     * again if they return.
      *
-     * @param members without this one
-     * @param merged whether partitions merged; then every backend is asked again
+     * @param members all members except the local member
+     * @param merged whether partitions have merged, in which case every backend is queried again
      */
     public void viewChanged(Collection<Member> members, boolean merged, long now) {
         Set<String> present = members.stream().map(Member::id).collect(Collectors.toSet());
@@ -119,12 +130,12 @@ public final class BackendTable {
         }
     }
 
-    /** Backends in the view that are ignored, because there are more than {@value #MAX_BACKENDS}. */
+    /** Returns the number of backends ignored because the view has more than {@value #MAX_BACKENDS}. */
     int leftOut() {
         return leftOut;
     }
 
-    /** A message of this backend was dropped. Asks it soon. */
+    /** Schedules an early query to a backend whose message was dropped. */
     public void messageDropped(String id, long now) {
         Backend backend = backends.get(id);
         if (backend != null) {
@@ -133,8 +144,8 @@ public final class BackendTable {
     }
 
     /**
-     * Whether to read a message of this backend. If it sends too many, the message is dropped and the backend is asked
-     * a little later. So its newest announcement arrives in the end, and nothing has to be kept.
+     * Returns whether a backend's message is within the backend's rate limit. If not, the caller must drop the message.
+     * The message may have been an announcement, so the backend is asked for its announcement again later.
      */
     public boolean allowsMessage(String id, long now) {
         Backend backend = backends.get(id);
@@ -145,15 +156,18 @@ public final class BackendTable {
         return false;
     }
 
-    /** Whether to log a change of this backend's problems. */
+    /** Returns whether a change to the backend's problems may be logged now. */
     public boolean allowsLogLine(String id, long now) {
         Backend backend = backends.get(id);
         return backend != null && backend.logLines.take(now);
     }
 
     /**
-     * A backend told how it is doing. Returns what concerns its announced applications, so that it takes no memory for
-     * others. Empty if a newer condition is known, or no announcement; the backend repeats its condition.
+     * Handles a condition report from a backend. Returns a copy that mentions only the backend's announced
+     * applications, so that unknown names use no memory.
+     *
+     * <p>Returns empty if the report is outdated or no announcement is known yet. The backend will send its condition
+     * again.
      */
     public Optional<BackendCondition> condition(String id, long sequence, BackendCondition told) {
         Backend backend = backends.get(id);
@@ -173,7 +187,10 @@ public final class BackendTable {
                 told.load()));
     }
 
-    /** Names and identities of the applications that are in a set. Not the same strings, which would be kept. */
+    /**
+     * Returns the application names and identities that occur in {@code names}. The result reuses the string objects
+     * from {@code applications}, so the strings in {@code names} can be garbage collected.
+     */
     private static Set<String> among(List<Application> applications, Set<String> names) {
         return applications.stream()
                 .flatMap(application -> Stream.of(application.name(), application.identity()))
@@ -192,7 +209,7 @@ public final class BackendTable {
         return own;
     }
 
-    /** Refuses an announcement without reading it. The last good one stays in use. */
+    /** Rejects an announcement without parsing it. The last valid announcement stays in use. */
     public void refuse(String id, String why, long now) {
         Backend backend = backends.get(id);
         if (backend != null) {
@@ -201,7 +218,7 @@ public final class BackendTable {
         }
     }
 
-    /** Why the newest announcement of this backend is not used; empty if it is. */
+    /** Returns the reason why the backend's latest announcement was rejected, or empty if it was accepted. */
     public Optional<String> refusal(String id) {
         Backend backend = backends.get(id);
         return backend == null ? Optional.empty() : Optional.ofNullable(backend.refusal);
@@ -213,10 +230,10 @@ public final class BackendTable {
     }
 
     /**
-     * A backend announced its applications. Returns whether anything changed. If there is no room for the announcement,
-     * the last good one stays in use, and {@link #refusal} says so.
+     * Handles an announcement received directly from a backend, and returns whether anything changed. If it exceeds the
+     * memory budget, the previous announcement stays in use and {@link #refusal} reports that.
      *
-     * @param shown what its own connection proves
+     * @param shown the facts verified by the backend's connection
      */
     public boolean announced(String id, Announcement announcement, MemberFacts shown, long now) {
         Backend backend = backends.get(id);
@@ -234,16 +251,17 @@ public final class BackendTable {
             return last != null && backend.learn(new Known(last.announcement(), facts));
         }
         backend.refusal = null;
-        // What the backend says itself replaces what another load balancer said, even with the same revision.
+        // Record that the announcement came from the backend itself. It replaces a copy relayed by another load
+        // balancer, even if the revision is the same.
         backend.direct = true;
         return backend.learn(new Known(announcement, facts));
     }
 
     /**
-     * A backend said that its announcement has not changed. Returns what is known now if its connection proves new
-     * facts; else empty.
+     * Handles a backend's reply that its announcement is unchanged. Returns the updated entry if the verified facts
+     * changed.
      *
-     * @param facts what its own connection proves
+     * @param facts the facts verified by the backend's connection
      */
     public Optional<Known> unchanged(String id, long revision, MemberFacts facts, long now) {
         Backend backend = backends.get(id);
@@ -260,10 +278,7 @@ public final class BackendTable {
         return connected(id, facts);
     }
 
-    /**
-     * A backend has a new connection with this load balancer. Returns what is known now if that proves new facts; else
-     * empty.
-     */
+    /** Handles a new connection with a backend. Returns the updated entry if the verified facts changed. */
     public Optional<Known> connected(String id, MemberFacts facts) {
         Backend backend = backends.get(id);
         if (backend == null) {
@@ -273,16 +288,15 @@ public final class BackendTable {
     }
 
     /**
-     * Another load balancer reported the announcement of a backend, and what the backend's connection proved there.
-     * Returns what is known now if anything changed; else empty. What a connection with this load balancer proved takes
-     * precedence.
+     * Handles an announcement and facts relayed by another load balancer. Facts verified by a direct connection take
+     * precedence. Returns the updated entry if anything changed.
      */
     public Optional<Known> reportedByOther(String id, Announcement announcement, MemberFacts reported) {
         Backend backend = backends.get(id);
         if (backend == null) {
             return Optional.empty();
         }
-        // A loopback address is only valid on the host that reported it.
+        // Discard a loopback address reported by another load balancer, because here it would point to the wrong host.
         MemberFacts theirs =
                 reported.address().filter(InetAddress::isLoopbackAddress).isPresent()
                         ? reported.at(Optional.empty())
@@ -299,7 +313,7 @@ public final class BackendTable {
         return Optional.of(next);
     }
 
-    /** The backends to ask now. Each one is scheduled again with growing pauses until it answers. */
+    /** Returns the queries to send now. Each is rescheduled with increasing delays until the backend responds. */
     public List<Question> due(long now) {
         List<Question> due = new ArrayList<>();
         for (Backend backend : backends.values()) {
@@ -312,12 +326,12 @@ public final class BackendTable {
         return due;
     }
 
-    /** When {@link #due} has a backend next; empty if there is none. */
+    /** Returns when {@link #due} next has a query, or empty if there are no backends. */
     public OptionalLong nextDue() {
         return backends.values().stream().mapToLong(b -> b.nextAsk).min();
     }
 
-    /** What is known about all backends, by their ids. */
+    /** Returns the known announcements and facts, keyed by backend id. */
     public Map<String, Known> known() {
         Map<String, Known> known = new HashMap<>();
         backends.forEach((id, backend) -> {
@@ -329,9 +343,9 @@ public final class BackendTable {
     }
 
     /**
-     * Time until the next question, ms.
+     * Returns the delay before the next query, in milliseconds.
      *
-     * @param attempts unanswered questions in a row; at least one
+     * @param attempts the number of consecutive unanswered queries; at least one
      */
     private long backoff(int attempts) {
         return jittered(Backoff.ofMillis(BACKOFF_MILLIS, MAX_BACKOFF_MILLIS)
@@ -346,12 +360,12 @@ public final class BackendTable {
     private static final class Backend {
         private final Member member;
         private @Nullable Known known;
-        /** What its own connection proved; null if there was none. */
+        /** The facts verified by a direct connection, or null if there has been none. */
         private @Nullable MemberFacts proved;
         /** Whether the backend itself sent or confirmed the announcement. */
         private boolean direct;
 
-        /** Why its newest announcement is not used; null if it is. */
+        /** The reason why the latest announcement was rejected, or null if it was accepted. */
         private @Nullable String refusal;
 
         private final TokenBucket messages = new TokenBucket(BURST, PAUSE_MILLIS);
@@ -365,14 +379,14 @@ public final class BackendTable {
             this.nextAsk = nextAsk;
         }
 
-        /** Returns whether anything changed. */
+        /** Stores the entry and returns whether it changed. */
         boolean learn(Known next) {
             boolean changed = !next.equals(known);
             known = next;
             return changed;
         }
 
-        /** Applies new facts. Returns what is known now if anything changed; else empty. */
+        /** Applies new facts and returns the updated entry if it changed. */
         Optional<Known> relearn(MemberFacts facts) {
             Known last = known;
             return last != null && learn(new Known(last.announcement(), facts))
@@ -380,7 +394,10 @@ public final class BackendTable {
                     : Optional.empty();
         }
 
-        /** Adds what a connection proved. If it does not prove the address, the known one stays. */
+        /**
+         * Records what was verified about the backend when it connected. If {@code shown} has no address, the
+         * previously known address is kept.
+         */
         MemberFacts addProof(MemberFacts shown) {
             MemberFacts now = proved == null ? shown : shown.orAddressOf(proved);
             now = known == null ? now : now.orAddressOf(known.facts());
@@ -398,7 +415,7 @@ public final class BackendTable {
             return direct ? knownRevision() : WireMessage.NOTHING_KNOWN;
         }
 
-        /** Asks the backend no later than this. Repeated calls do not delay the question. */
+        /** Schedules a query no later than the given time. It never postpones an earlier query. */
         void askBy(long at) {
             nextAsk = Math.min(nextAsk, at);
         }

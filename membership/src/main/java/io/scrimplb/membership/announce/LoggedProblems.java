@@ -20,12 +20,15 @@ public final class LoggedProblems {
         }
     };
 
-    /** Whether nothing was logged for a sender yet. */
+    /** Returns true the first time it is called for a sender. */
     public boolean first(String sender) {
         return logged.putIfAbsent(sender, List.of()) == null;
     }
 
-    /** Whether a sender's problems differ from those that were logged last. False if there are none. */
+    /**
+     * Records a sender's problems and returns whether they differ from the last recorded list. Returns false if the
+     * list is empty.
+     */
     public boolean changed(String sender, List<String> problems) {
         if (problems.isEmpty()) {
             logged.remove(sender);

@@ -19,10 +19,10 @@ import java.util.stream.IntStream;
 /** The announcement of this backend, and its answers to load balancers. Thread-safe. */
 public final class OwnAnnouncement {
     /**
-     * Result of a change.
+     * The result of updating the announcement.
      *
-     * @param changed whether to tell the load balancers
-     * @param problems what was left out and why, one line each
+     * @param changed whether the load balancers need to be notified
+     * @param problems one line for each omitted item, with the reason
      */
     public record Change(boolean changed, List<String> problems) {
         public Change {
@@ -41,7 +41,9 @@ public final class OwnAnnouncement {
     private List<String> lastProblems = List.of();
 
     /**
-     * @param token whether this member has a join token, and so less room for its announcement
+     * Creates an empty announcement.
+     *
+     * @param token whether this member has a join token, which lowers the size limit
      */
     public OwnAnnouncement(WireCodec codec, boolean token) {
         this.codec = codec;
@@ -49,8 +51,8 @@ public final class OwnAnnouncement {
     }
 
     /**
-     * Replaces the announcement. Leaves out what the load balancers would refuse. Ignores an announcement with a
-     * revision below the last one, which was overtaken by it.
+     * Replaces the announcement, omitting anything that the load balancers would reject. An announcement with a lower
+     * revision than the previous one is ignored as outdated.
      */
     public synchronized Change announce(Announcement requested) {
         if (requested.revision() < lastRequested) {
@@ -104,8 +106,9 @@ public final class OwnAnnouncement {
     }
 
     /**
-     * Leaves out details that would push an application out of the announcement: first where the applications are defined, and then the
-     * largest error pages, in steps that double.
+     * Drops optional details until all applications fit in the announcement. First, the names of the files and
+     * containers that define the applications are dropped. Then error pages are dropped, largest first, in batches of
+     * doubling size.
      */
     private void makeRoom(List<Application> applications, List<String> problems) {
         if (fitting(applications) == applications.size()) {
@@ -143,9 +146,9 @@ public final class OwnAnnouncement {
     }
 
     /**
-     * The answer to a load balancer.
+     * Returns the response to a load balancer's query.
      *
-     * @param known revision that the load balancer has
+     * @param known the revision that the load balancer has
      */
     public WireMessage answer(long known) {
         Announcement now = current;

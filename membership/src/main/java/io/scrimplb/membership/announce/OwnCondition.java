@@ -8,23 +8,30 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The condition of this backend, and when to send it. Not thread-safe. Times are milliseconds of any clock that does not
- * go backwards.
+ * Holds this backend's condition and schedules when it is sent. Times are milliseconds from a monotonic clock. Not
+ * thread-safe.
  */
 final class OwnCondition {
-    /** Shortest time between two messages with a change that matters, ms. Load balancers read four a second. */
+    /**
+     * Minimum interval between messages with drain or readiness changes. Load balancers accept four messages per
+     * second.
+     */
     static final long PAUSE_MILLIS = 250;
-    /** Shortest time between two messages about the load, and between two while the backend drains, ms. */
+    /** Minimum interval between load updates, and the resend interval while draining. */
     static final long LOAD_MILLIS = 1_000;
-    /** Longest time between two messages, ms. A load balancer may have dropped the last one. */
+    /** Interval for resending an unchanged condition, in case a load balancer dropped it. */
     static final long REPEAT_MILLIS = 10_000;
 
-    /** The same if all is ready and only the load has changed for {@link #SETTLE_MILLIS}. Load balancers forget a load after 30 s. */
+    /**
+     * The longer resend interval for a stable backend. A backend is stable if all its applications are ready and
+     * nothing but its load has changed within the last {@link #SETTLE_MILLIS}. The interval must stay below 30 s,
+     * because load balancers discard older load reports.
+     */
     static final long SETTLED_REPEAT_MILLIS = 25_000;
 
     private static final long SETTLE_MILLIS = 20_000;
 
-    /** A smaller change of the load is not worth a message. Share of the host's CPU or memory. */
+    /** Smallest change in CPU or memory utilization that triggers a message. */
     private static final double NOTABLE = 0.05;
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -33,10 +40,13 @@ final class OwnCondition {
     private BackendCondition current = NORMAL;
     private BackendCondition sent = NORMAL;
     private long sentAt = Long.MIN_VALUE / 2;
-    /** When a change that matters was sent last. A mere repetition does not delay the next one, for which requests may wait. */
+    /**
+     * When a drain or readiness change was last sent. Such changes are rate-limited from this time rather than from the
+     * last message, so that a routine resend cannot delay them.
+     */
     private long changeSentAt = Long.MIN_VALUE / 2;
 
-    /** The same, or when the first message was sent. */
+    /** When a drain or readiness change was last sent, or the time of the first message if there was no change. */
     private long unsettledAt;
 
     private long due = NEVER;
@@ -63,7 +73,7 @@ final class OwnCondition {
         return Math.abs(now.cpu() - before.cpu()) >= NOTABLE || Math.abs(now.memory() - before.memory()) >= NOTABLE;
     }
 
-    /** The message to send to all load balancers now, if any. */
+    /** Returns the message to send to all load balancers now, if any. */
     Optional<WireMessage> due(long now) {
         if (due > now) {
             return Optional.empty();
@@ -82,17 +92,20 @@ final class OwnCondition {
                 : REPEAT_MILLIS;
     }
 
-    /** The message for a new load balancer; empty if nothing was set yet. */
+    /** Returns a message with the current condition, or empty if no condition has been set. */
     Optional<WireMessage> next() {
         return due == NEVER ? Optional.empty() : Optional.of(new WireMessage.Condition(++sequence, current));
     }
 
-    /** The same, but only while the backend drains or holds something. */
+    /**
+     * Returns a message with the current condition if the backend is draining, deploying or putting an application to
+     * sleep. Returns empty otherwise.
+     */
     Optional<WireMessage> whileAsking() {
         return current.drain().isPresent() ? next() : Optional.empty();
     }
 
-    /** When {@link #due} has a message next; empty if never. */
+    /** Returns when {@link #due} next has a message, or empty if nothing is scheduled. */
     OptionalLong nextDue() {
         return due == NEVER ? OptionalLong.empty() : OptionalLong.of(due);
     }

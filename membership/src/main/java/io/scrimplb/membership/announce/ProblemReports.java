@@ -10,18 +10,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The problems that a load balancer reports to each backend, and when. A report may get lost, so it is sent again when
- * the backend announces or connects. Not thread-safe. Times are milliseconds of any clock that does not go backwards.
+ * Holds the problems that a load balancer reports to each backend and schedules the reports. A report may be lost, so
+ * it is resent when the backend announces or connects. Times are milliseconds from a monotonic clock. Not thread-safe.
  */
 final class ProblemReports {
-    /** Shortest time between two reports to one backend, ms. */
+    /** Minimum interval between reports to one backend. */
     static final long PAUSE_MILLIS = 1_000;
 
     private static final long NEVER = Long.MAX_VALUE;
 
     private final Map<String, Entry> entries = new HashMap<>();
 
-    /** Sets what {@link AnnouncementExchange} refuses of a backend; the complete list. */
+    /** Replaces the problems that {@link AnnouncementExchange} has found for a backend. */
     void setAnnouncementProblems(String id, List<String> problems, long now) {
         Entry entry = entry(id, problems);
         if (entry != null && !problems.equals(entry.announcementProblems)) {
@@ -30,7 +30,7 @@ final class ProblemReports {
         }
     }
 
-    /** Sets what the load balancer's registry refuses of a backend; the complete list. */
+    /** Replaces the problems that the load balancer's registry has found for a backend. */
     void setRegistryProblems(String id, List<String> problems, long now) {
         Entry entry = entry(id, problems);
         List<String> bounded = WireMessage.Report.of(problems).problems();
@@ -41,7 +41,7 @@ final class ProblemReports {
     }
 
     /**
-     * Sends the report again, because the backend announced or connected. Leaves the registry time to check the
+     * Schedules a resend after the backend has announced or connected. The delay gives the registry time to check the
      * announcement first.
      */
     void repeat(String id, long now) {
@@ -51,12 +51,12 @@ final class ProblemReports {
         }
     }
 
-    /** Forgets all other backends. */
+    /** Removes the backends that are not in {@code present}. */
     void retain(Set<String> present) {
         entries.keySet().retainAll(present);
     }
 
-    /** The reports to send now, by id of the backend. Each is returned once. */
+    /** Returns the reports that are due, keyed by backend id, and marks them as sent. */
     Map<String, WireMessage.Report> due(long now) {
         Map<String, WireMessage.Report> due = new HashMap<>();
         entries.forEach((id, entry) -> {
@@ -71,7 +71,7 @@ final class ProblemReports {
         return due;
     }
 
-    /** When {@link #due} has a report next; empty if there is none. */
+    /** Returns when {@link #due} next has a report, or empty if nothing is scheduled. */
     OptionalLong nextDue() {
         return entries.values().stream()
                 .mapToLong(entry -> entry.due)
@@ -79,7 +79,7 @@ final class ProblemReports {
                 .min();
     }
 
-    /** Creates no entry for a backend without problems, which is the normal case. */
+    /** Returns the backend's entry. A new entry is created only if there are problems, which is rare. */
     private @Nullable Entry entry(String id, List<String> problems) {
         return problems.isEmpty() ? entries.get(id) : entries.computeIfAbsent(id, added -> new Entry());
     }

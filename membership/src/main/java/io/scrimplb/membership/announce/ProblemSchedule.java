@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * When this member sends its own problems: after a change, and a few times more, because a message may be lost. Not thread-safe. Times are
- * milliseconds of any clock that does not go backwards.
+ * Schedules the messages that report this member's problems. Each change is sent and then repeated a few times, because
+ * messages may be lost. Times are milliseconds from a monotonic clock. Not thread-safe.
  */
 final class ProblemSchedule {
-    /** Shortest time between two messages, ms. */
+    /** Minimum interval between messages. */
     static final long PAUSE_MILLIS = 1_000;
 
-    /** The pauses before the repetitions, ms. */
+    /** The delay before each repetition. */
     private static final List<Long> REPEAT_MILLIS = List.of(2_000L, 8_000L, 60_000L);
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -33,7 +33,7 @@ final class ProblemSchedule {
         }
     }
 
-    /** A load balancer may have missed them. */
+    /** Schedules the problems to be sent again, because a load balancer may have missed them. */
     void again(long now) {
         if (everHadAny) {
             repetitions = 0;
@@ -41,7 +41,7 @@ final class ProblemSchedule {
         }
     }
 
-    /** The message to send to all load balancers now, if any. */
+    /** Returns the message to send to all load balancers now, if any. */
     Optional<WireMessage> due(long now) {
         if (due > now) {
             return Optional.empty();

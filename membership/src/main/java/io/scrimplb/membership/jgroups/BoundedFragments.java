@@ -14,19 +14,20 @@ import org.jgroups.protocols.FragHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' fragmentation with limits. Reassembles messages only from members of the view, and only up to the largest
- * message of ours. A member can make this one keep {@value #MAX_INCOMPLETE} messages of {@value #MAX_FRAGMENTS}
- * fragments of {@value #FRAGMENT_BYTES} bytes.
+ * JGroups' fragmentation protocol with memory limits. It reassembles messages only from members of the view, and only
+ * up to our maximum message size. For each sender, it buffers at most {@value #MAX_INCOMPLETE} messages of {@value
+ * #MAX_FRAGMENTS} fragments of {@value #FRAGMENT_BYTES} bytes.
  */
 final class BoundedFragments extends FRAG2 {
     /**
-     * Largest fragment, bytes. Must be below the 64,000 of JGroups' bundler. A member with a join token may not send
-     * larger messages, so nothing is kept for it here.
+     * Maximum fragment size, which must be below the 64,000-byte limit of JGroups' bundler. It equals the maximum
+     * message size for members with a join token, so their messages are never fragmented and need no reassembly
+     * buffers.
      */
     static final int FRAGMENT_BYTES = WireLimits.TOKEN_MESSAGE_BYTES;
-    /** Fragments of the largest message, and one to spare. */
+    /** Number of fragments in the largest message, plus one spare. */
     private static final int MAX_FRAGMENTS = WireLimits.MESSAGE_BYTES / FRAGMENT_BYTES + 2;
-    /** Incomplete messages of one sender. */
+    /** Maximum number of incomplete messages per sender. */
     private static final int MAX_INCOMPLETE = 8;
 
     private final LongAdder refused = new LongAdder();
@@ -36,8 +37,10 @@ final class BoundedFragments extends FRAG2 {
     private final Consumer<Address> tooLarge;
 
     /**
-     * @param restricted whether a member joined with a join token
-     * @param tooLarge gets each such member that sends a fragmented message
+     * Creates the protocol.
+     *
+     * @param restricted tests whether a member joined with a join token
+     * @param tooLarge called when such a member sends a fragmented message
      */
     BoundedFragments(Predicate<Address> restricted, Consumer<Address> tooLarge) {
         this.restricted = restricted;
@@ -72,8 +75,9 @@ final class BoundedFragments extends FRAG2 {
         }
         Map<Long, FragEntry> incomplete = fragment_list.get(sender);
         if (incomplete != null && incomplete.size() >= MAX_INCOMPLETE && !incomplete.containsKey(header.id)) {
-            // Messages arrive completely and in order, so the oldest of these will never be completed. Maybe its first
-            // fragment came before the sender was in the view.
+            // Discard the sender's incomplete messages, because there are too many. Fragments arrive reliably and in
+            // order, so the missing ones are not going to arrive. They were probably rejected before the sender joined
+            // the view.
             refused.increment();
             clearFragmentsFor(sender);
         }
@@ -85,7 +89,8 @@ final class BoundedFragments extends FRAG2 {
                 && header.num_frags <= MAX_FRAGMENTS
                 && header.frag_id >= 0
                 && header.frag_id < header.num_frags
-                // Ours contain bytes. JGroups would parse others as a message of any type.
+                // Accept only fragments of plain bytes, which is all that our members send. Otherwise a sender could
+                // make JGroups deserialize an arbitrary message type.
                 && !header.needs_deserialization
                 && msg.getLength() <= FRAGMENT_BYTES
                 && view.containsMember(msg.getSrc());

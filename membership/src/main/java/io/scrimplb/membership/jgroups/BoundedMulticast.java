@@ -17,15 +17,18 @@ import org.jgroups.util.Table;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' reliable multicast with limits. Refuses sequence numbers for which there is no room; see {@link
- * BoundedTable}. Accepts the message that everybody has received everything, after which sent messages are deleted,
- * only from the coordinator.
+ * JGroups' reliable multicast with memory limits. It rejects sequence numbers that do not fit in the {@link
+ * BoundedTable}. Stability messages, which cause sent messages to be discarded, are accepted only from the coordinator.
  */
 final class BoundedMulticast extends NAKACK2 {
     private static final short STABLE_ID = ClassConfigurator.getProtocolId(STABLE.class);
     private static final int HEADER_BYTES = 128;
 
-    /** Runs after a message. JGroups skips one, and then tells the others its last sequence number in case they have missed it. */
+    /**
+     * How many times the retransmission task runs after each message. The task sends out the last sequence number,
+     * which lets other members detect a lost message. It must run more than once, because JGroups does not send that
+     * number on the first run.
+     */
     private static final int RUNS = 4;
 
     private final RetransmitTimer retransmits = new RetransmitTimer(xmit_interval, RUNS, this::retransmitNow);
@@ -34,7 +37,9 @@ final class BoundedMulticast extends NAKACK2 {
     private final Predicate<Address> restricted;
 
     /**
-     * @param restricted whether a member joined with a join token
+     * Creates the protocol.
+     *
+     * @param restricted tests whether a member joined with a join token
      */
     BoundedMulticast(Predicate<Address> restricted) {
         this.restricted = restricted;
@@ -110,7 +115,7 @@ final class BoundedMulticast extends NAKACK2 {
         return true;
     }
 
-    /** The type is the first byte that the header writes. It has no getter. */
+    /** Returns the header's type. There is no getter, so this reads the first byte of the serialized header. */
     private static byte type(Header header) {
         ByteArrayDataOutputStream out = new ByteArrayDataOutputStream(HEADER_BYTES);
         try {

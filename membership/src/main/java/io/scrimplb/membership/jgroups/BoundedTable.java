@@ -7,20 +7,28 @@ import org.jgroups.util.Table;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one sender that wait for earlier ones. JGroups' own table grows to whatever sequence number a sender
- * puts on a message: a number of 2^31 takes 8 MiB, and every thousandth number 4 KiB more, up to 8 GiB. This table
- * refuses messages that are too far ahead, or if too much waits already; the sender repeats them. The next message in
- * order is always accepted, so a full table can empty. Thread-safe, like its superclass.
+ * A bounded buffer for one sender's out-of-order messages. Thread-safe, like its superclass.
+ *
+ * <p>JGroups' own table grows to fit any sequence number. A single message numbered 2^31 costs 8 MiB. Messages numbered
+ * a thousand apart then cost another 4 KiB each, up to a total of 8 GiB.
+ *
+ * <p>This table rejects a message if it is too far ahead or the buffer is full, and the sender retransmits it later.
+ * The next in-order message is always accepted, so a full table can drain.
  */
 final class BoundedTable extends Table<Message> {
-    /** How far a message may be ahead of the last one that was delivered. The superclass has rows of 1,024. */
+    /**
+     * How many sequence numbers a message may be ahead of the last delivered message. The superclass stores messages in
+     * rows of 1,024.
+     */
     static final int WINDOW = 16 * 1024;
-    /** Bytes of waiting messages. More than the transport delivers at a time, which may be one batch. */
+    /** Maximum size of the buffered messages. It exceeds the largest batch that the transport delivers at once. */
     static final long WAITING_BYTES = 8L * 1024 * 1024;
 
     /**
-     * The same for a sender with a join token. It only ever repeats one message of ours; 500 such senders take 32 MB.
-     * Its multicasts share the limit, because we send none.
+     * Maximum bytes buffered for a sender with a join token; 500 such senders use 32 MB. A small buffer suffices
+     * because they resend only one application message at a time.
+     *
+     * <p>This limit also applies to multicasts, which never carry application messages.
      */
     static final long TOKEN_WAITING_BYTES = 64L * 1024;
 
@@ -36,7 +44,7 @@ final class BoundedTable extends Table<Message> {
     }
 
     /**
-     * Sets how much may wait.
+     * Selects the buffer limit.
      *
      * @param token whether the sender has a join token
      */
@@ -52,14 +60,15 @@ final class BoundedTable extends Table<Message> {
         }
         long ahead = seqno - hd;
         if (ahead > 1) {
-            // Delivered messages are replaced by dummies without bytes.
+            // The message may have no byte array, because JGroups stores an empty placeholder for a message that it has
+            // already delivered.
             long weight = MESSAGE_OVERHEAD_BYTES + (element.hasArray() ? element.getLength() : 0);
             if (ahead > WINDOW || waitingBytes + weight > limit) {
                 refused.increment();
                 return false;
             }
-            // Allows resizing even for a message of a batch, because resize() may have refused the batch's highest
-            // number.
+            // Pass resizes=true, whatever the caller asked for. JGroups passes false when it has called resize() for a
+            // whole batch, but our override may have ignored that call.
             boolean added = super._add(seqno, element, true, filter);
             if (added) {
                 waitingBytes += weight;
@@ -71,7 +80,8 @@ final class BoundedTable extends Table<Message> {
 
     @Override
     protected void resize(long seqno) {
-        // A batch makes room for its highest number before each of its messages is checked.
+        // Enforce the window here too. JGroups resizes the table for a batch's highest sequence number before _add()
+        // can reject that message.
         if (seqno - hd <= WINDOW) {
             super.resize(seqno);
         }

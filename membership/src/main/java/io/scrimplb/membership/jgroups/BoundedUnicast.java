@@ -15,26 +15,28 @@ import org.jgroups.util.Table;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' reliable unicast with limits for what one member can make this one store:
+ * JGroups' reliable unicast with limits on the memory that another member can consume. The limits cover:
  *
  * <ul>
- *   <li>Messages that arrive out of order; see {@link BoundedTable}.
- *   <li>Messages that arrive before the first one of a connection. JGroups keeps them all.
- *   <li>Messages that were sent and are not acknowledged. A member that keeps asking and never acknowledges would make
- *       them grow with every answer. Above the limit nothing more is sent to it; important questions are repeated
- *       anyway.
+ * <li>Messages that arrive out of order; see {@link BoundedTable}.
+ * <li>Messages that arrive before the first message of a connection, which JGroups buffers without limit.
+ * <li>Sent messages that are unacknowledged. These would pile up if a member kept sending queries without acknowledging
+ * the responses. Above the limit, messages to that member are dropped; important queries are retried anyway.
  * </ul>
  */
 final class BoundedUnicast extends UNICAST3 {
-    /** Unacknowledged messages to one member: number. */
+    /** Maximum number of unacknowledged messages per member. */
     static final int UNACKNOWLEDGED = 4 * 1024;
-    /** Unacknowledged messages to one member, bytes. Four of the largest. */
+    /** Maximum size of the unacknowledged messages per member, equal to four of the largest messages. */
     static final long UNACKNOWLEDGED_BYTES = 4L * 1024 * 1024;
-    /** Unacknowledged messages to all members, bytes. */
+    /** Maximum size of the unacknowledged messages to all members together. */
     static final long ALL_UNACKNOWLEDGED_BYTES = 32L * 1024 * 1024;
-    /** Messages of one sender that wait for its first one, bytes. */
+    /** Maximum size of the messages buffered per sender while waiting for the connection's first message. */
     static final long EARLY_BYTES = 256L * 1024;
-    /** The same for a sender with a join token. 500 such senders take 8 MB. */
+    /**
+     * Like {@code EARLY_BYTES}, limits the bytes that are buffered until a connection's first message arrives. This
+     * lower limit applies to each sender that uses a join token, so 500 such senders need 8 MB.
+     */
     static final long TOKEN_EARLY_BYTES = 16L * 1024;
 
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
@@ -49,21 +51,26 @@ final class BoundedUnicast extends UNICAST3 {
 
     private final Predicate<Address> restricted;
     private final RetransmitTimer retransmits = new RetransmitTimer(xmit_interval, 1, this::retransmitNow);
-    /** Whether the table that this thread creates is for a sender with a join token. */
+    /**
+     * Whether the sender that this thread is handling uses a join token. The flag is read when the sender's message
+     * table is created.
+     */
     private final ThreadLocal<Boolean> token = ThreadLocal.withInitial(() -> false);
 
     /**
-     * What was sent to a member.
+     * Tracks the messages sent to one member.
      *
-     * @param bytes since the member last had acknowledged everything
-     * @param entering messages that are being sent and may not be in JGroups' window of unacknowledged messages yet
+     * @param bytes the bytes sent since the member last had no unacknowledged messages
+     * @param entering the number of messages being sent that may not be in JGroups' send window yet
      */
     private record Sent(long bytes, int entering) {
         static final Sent NOTHING = new Sent(0, 0);
     }
 
     /**
-     * @param restricted whether a member joined with a join token
+     * Creates the protocol.
+     *
+     * @param restricted tests whether a member joined with a join token
      */
     BoundedUnicast(Predicate<Address> restricted) {
         this.restricted = restricted;
@@ -81,7 +88,7 @@ final class BoundedUnicast extends UNICAST3 {
         return refused.sum();
     }
 
-    /** Messages that were dropped because the receiver acknowledges nothing. */
+    /** Returns the number of messages dropped because their recipient was not acknowledging. */
     long unsentMessages() {
         return unsent.sum();
     }
@@ -111,7 +118,8 @@ final class BoundedUnicast extends UNICAST3 {
     @Override
     protected void handleDataReceived(Address sender, long seqno, short connection, boolean first, Message message) {
         retransmits.wake(timer);
-        // If there is no connection, this requests the first message, as the superclass does. JGroups limits how often.
+        // Check whether the connection's first message has arrived. If not, getReceiverEntry() also asks the sender to
+        // resend it. The superclass makes the same call again, but JGroups rate-limits those requests.
         if (getReceiverEntry(sender, seqno, first, connection, message.dest()) != null) {
             early.remove(sender);
         } else if (!entersEarly(sender, message)) {
@@ -172,12 +180,12 @@ final class BoundedUnicast extends UNICAST3 {
     }
 
     /**
-     * Reserves room for a message. Returns false if there is none. A member that has acknowledged everything can always
-     * get one more.
+     * Reserves buffer space for a message, or returns false if none is left. A member with no unacknowledged messages
+     * can always be sent one message.
      */
     private boolean reserve(Address to, long weight) {
         if (total.get() + weight > ALL_UNACKNOWLEDGED_BYTES) {
-            // Most members have acknowledged everything since the last message to them.
+            // Reclaim space first. Most members will have acknowledged everything by now.
             sent.keySet().forEach(this::forgetSettled);
         }
         boolean[] reserved = {false};
@@ -207,8 +215,8 @@ final class BoundedUnicast extends UNICAST3 {
     }
 
     /**
-     * Upper bound for the unacknowledged messages to a member. Call it only while changing an entry of {@link #sent}. A
-     * message that enters the window meanwhile is counted twice, and never missed.
+     * Returns an upper bound on the number of unacknowledged messages to a member. Call this only while updating an
+     * entry of {@link #sent}. A message that is entering the window may be counted twice but is never missed.
      */
     private long waiting(Address member, Sent held) {
         Table<Message> window = getSendWindow(member);

@@ -20,18 +20,25 @@ import org.jgroups.util.Tuple;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' membership protocol with limits. Refuses views that this member could never replace or that would damage
- * JGroups' state. The id of a view only grows, so a view with the highest possible id would be the last one. A view
- * with a duplicate or missing member leaves some protocols changed and others not. Every member in a view costs memory
- * and connections. A digest (which messages of whom were received) decides which messages count as old, so it may not
- * contradict what this member knows.
+ * Adds validation to JGroups' membership protocol. It rejects views that could never be replaced or would corrupt
+ * JGroups' state:
+ *
+ * <ul>
+ * <li>A view with the maximum id. Ids only increase, so no view could follow it.
+ * <li>A view with a duplicate or missing member. Only some protocols would apply it.
+ * <li>A view with too many members. Each member costs memory and connections.
+ * <li>A view whose digest contradicts the local state. The digest lists the messages received from each member, and so
+ * determines which messages count as old.
+ * </ul>
  */
 final class BoundedViews extends GMS {
-    /** Most members of a cluster. */
+    /** Maximum number of members in a cluster. */
     static final int MAX_MEMBERS = 2_000;
-    /** How far the id of a view may be above that of the current one. Partitions count separately. */
+    /**
+     * Maximum amount by which a new view id may exceed the current id. Partitions increment their ids independently.
+     */
     static final long MAX_STEP = 1_000_000;
-    /** Highest id of a first view. Far above what real changes reach, and far below the highest possible id. */
+    /** Maximum id of the first view. It is far above any real id and far below the largest possible id. */
     private static final long MAX_FIRST = 1L << 48;
 
     private final LongAdder refused = new LongAdder();
@@ -74,7 +81,8 @@ final class BoundedViews extends GMS {
     private boolean acceptable(GmsHeader header, Message message) {
         switch (header.getType()) {
             case GmsHeader.JOIN_REQ, GmsHeader.LEAVE_REQ:
-                // Uses the address that the connection proved, because this one is sent to all members.
+                // Replace the address in the header with the sender's authenticated address. The header's address is
+                // distributed to all members, so the sender must not be able to forge it.
                 header.mbr(message.getSrc());
                 View now = view;
                 return header.getType() == GmsHeader.LEAVE_REQ
@@ -85,7 +93,8 @@ final class BoundedViews extends GMS {
             case GmsHeader.VIEW:
                 return message.hasArray() && carriesView(header, message);
             case GmsHeader.INSTALL_MERGE_VIEW, GmsHeader.MERGE_RSP:
-                // Without an id, JGroups would take it for the current merge.
+                // Require a merge id. JGroups would accept a message without one as part of whichever merge is in
+                // progress.
                 return header.getMergeId() != null
                         && (message.getLength() == 0
                                 ? header.isMergeRejected()
@@ -97,7 +106,7 @@ final class BoundedViews extends GMS {
             case GmsHeader.LEAVE_RSP, GmsHeader.VIEW_ACK, GmsHeader.GET_CURRENT_VIEW:
                 return true;
             default:
-                // JGroups has more types, for diagnostics and state transfer. Nobody here sends them.
+                // Reject all other message types, such as diagnostics and state transfer. Our members never send them.
                 return false;
         }
     }
@@ -131,18 +140,19 @@ final class BoundedViews extends GMS {
                     && distinct(delta.getNewMembers())
                     && distinct(delta.getLeftMembers());
         }
-        // A merged view also comes from the own coordinator, which passes it on.
+        // During a merge, apply the rules for merged views to an ordinary VIEW message too. That is how this member's
+        // coordinator forwards the merged view.
         return possible(next, whole || (!restricted && next instanceof MergeView && merger.isMergeInProgress()))
                 && (!restricted || rules.plausible(next.getMembersRaw(), view))
                 && known(read.val2(), next);
     }
 
-    /** Whether a member with a join token may raise the id of the view that far. */
+    /** Returns whether a member with a join token may raise the view id to the given value. */
     private boolean isWithinReach(GmsHeader header, long id) {
         return switch (header.getType()) {
             case GmsHeader.VIEW -> rules.near(id, view);
             case GmsHeader.INSTALL_MERGE_VIEW -> rules.withinOneMerge(id, view);
-            // MergeSteps lowers the id of an answer.
+            // Accept any view id in a merge response, because MergeSteps later caps it.
             case GmsHeader.MERGE_RSP -> true;
             default -> false;
         };
@@ -153,14 +163,17 @@ final class BoundedViews extends GMS {
         if (read == null || read.val2() == null || read.val1() != null) {
             return false;
         }
-        // A member may only report about itself.
+        // Accept the digest only if its single entry describes the sender. A member must not report on behalf of
+        // others.
         return read.val2().capacity() == 1
                 && message.getSrc().equals(read.val2().getMembersRaw()[0])
                 && consistent(read.val2());
     }
 
     /**
-     * @param merges whether the view comes from another partition, which may have counted separately for a long time
+     * Returns whether a view has an acceptable id and a valid member list.
+     *
+     * @param merges whether the view comes from another partition, whose ids may have diverged over a long time
      */
     private boolean possible(View next, boolean merges) {
         Address[] members = next.getMembersRaw();
@@ -207,7 +220,7 @@ final class BoundedViews extends GMS {
         return consistent(digest);
     }
 
-    /** Whether a digest is complete, and does not exceed what is known of the members of the current view. */
+    /** Returns whether a digest is complete and does not run too far ahead of the locally known sequence numbers. */
     private boolean consistent(Digest digest) {
         Digest mine = view == null ? null : getDigest();
         try {
@@ -221,7 +234,7 @@ final class BoundedViews extends GMS {
                 }
             }
         } catch (ArrayIndexOutOfBoundsException e) {
-            // It has fewer numbers than members.
+            // The digest has fewer sequence numbers than members.
             return false;
         }
         return true;

@@ -1,18 +1,19 @@
 package io.scrimplb.membership.jgroups;
 
 /**
- * How long members wait for each other, and how often they report to other partitions, depending on the size of the cluster. All in ms.
+ * The failure detection timeouts and merge report intervals for a given cluster size, in milliseconds.
  *
- * <p>A member is suspected if it was asked for a heartbeat and stays silent. The new view follows about half a second later. Above
- * {@value #FULL_SPEED_MEMBERS} members all times grow, because a change of the cluster keeps its members busy for longer.
+ * <p>A member is suspected if it does not respond to a heartbeat request. The new view follows about half a second
+ * later. Above {@value #FULL_SPEED_MEMBERS} members all values increase, because membership changes keep members busy
+ * for longer. At 100 members, {@code loadBalancerWaitsMillis} is doubled and the other values are five times as long.
  *
- * @param loadBalancerWaitsMillis for a heartbeat; twice as long at 100 members
- * @param backendWaitsMillis for a heartbeat; five times as long at 100, as all further times. No client depends on it, and backends that
- *     give up on their load balancers cause many handshakes
- * @param heartbeatMillis a connection to a member outside the view gets a ping after one and a half times this much silence
- * @param timeoutMillis silence after which a connection with an unanswered ping is closed
- * @param minReportMillis shortest time between two reports to other partitions
- * @param maxReportMillis JGroups chooses the time between them at random, from half of this to one and a half of it
+ * @param loadBalancerWaitsMillis how long a load balancer waits for a heartbeat
+ * @param backendWaitsMillis how long a backend waits for a heartbeat. A long wait does not affect clients, whereas
+ *     backends that give up on their load balancers too early cause many handshakes
+ * @param heartbeatMillis a connection to a member outside the view is pinged after being idle for 1.5 times this value
+ * @param timeoutMillis the idle time after which a connection with an unanswered ping is closed
+ * @param minReportMillis the minimum interval between reports to other partitions
+ * @param maxReportMillis JGroups picks each report interval at random between 0.5 and 1.5 times this value
  */
 record ClusterIntervals(
         long loadBalancerWaitsMillis,
@@ -29,7 +30,10 @@ record ClusterIntervals(
     private static final long MIN_REPORT_MILLIS = 1_000;
     private static final long MAX_REPORT_MILLIS = 2_000;
 
-    /** Every so many members above {@link #FULL_SPEED_MEMBERS} add the base interval once more. */
+    /**
+     * Controls how fast the intervals grow with the cluster size. Above {@link #FULL_SPEED_MEMBERS}, an interval grows
+     * by 100% of its base value for each group of this many additional members.
+     */
     private static final double MEMBERS_PER_STEP = 18.75;
 
     static ClusterIntervals of(int members) {

@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The JGroups protocol stack, bottom to top, with the reason for each setting.
+ * Builds the JGroups protocol stack and holds its main components.
  *
- * @param channel not connected yet
+ * @param channel the channel, which is not connected yet
  */
 record ClusterStack(
         JChannel channel, Counts counts, SeedDiscovery discovery, PartitionMerger merger, FailureDetector failures) {
@@ -45,34 +45,38 @@ record ClusterStack(
             LongSupplier overflowedMessages) {}
 
     /**
-     * Time for the answer when a backend joins, ms. The request is not lost while the coordinator lives. A coordinator
-     * with many new members answers late, and each repeated request costs it another answer with the whole view.
+     * How long a backend waits before retrying its join request. A live coordinator does not lose the request, but
+     * responds slowly when many members join at once. Early retries would slow it further, because it sends the whole
+     * view for each request.
      */
     private static final long BACKEND_JOIN_MILLIS = 1_500;
     /**
-     * The same for a load balancer. There are few, and requests are dropped while clusters merge, so it repeats them
-     * sooner.
+     * How long a load balancer waits before retrying its join request. The coordinator drops join requests during a
+     * merge, so a quick retry helps. There are few load balancers, so their retries add little load.
      */
     private static final long LOAD_BALANCER_JOIN_MILLIS = 400;
-    /** After so many failed attempts, a load balancer founds a cluster of its own and merges later. */
+    /** Number of failed join attempts after which a load balancer creates its own cluster and merges later. */
     private static final int LOAD_BALANCER_JOIN_ATTEMPTS = 5;
 
-    /** JGroups threads. They never wait for the network, so the number does not depend on the size of the cluster. */
+    /**
+     * Maximum number of JGroups threads. They never block on the network, so the number is independent of the cluster
+     * size.
+     */
     private static final int MAX_THREADS = 16;
 
     private static final long IDLE_THREAD_MILLIS = 30_000;
-    /** Time for a suspected member to answer, ms. */
+    /** How long a suspected member has to respond. */
     private static final long VERIFY_MILLIS = 300;
-    /** Time for the others to confirm a leave, a merge or a view, ms. */
+    /** This and the next two constants are the timeouts for acknowledging a leave, a merge and a view. */
     private static final long LEAVE_MILLIS = 1_000;
 
     private static final long MERGE_MILLIS = 2_000;
     private static final long VIEW_ACK_MILLIS = 1_000;
     /**
-     * Average time between two stability messages, ms. They tell others what was received, so that they can delete it.
-     * Until then they keep views of a few kB, for which JGroups also has a limit of 2 MB, so there is no hurry. But
-     * each stability message has about 50 bytes for each member: once a minute, 100 members would send their
-     * coordinator 8 kB a second.
+     * Average interval between stability messages, which let members discard messages that everyone has received.
+     *
+     * <p>The interval is long because stability messages are costly: at one per minute, 100 members would send their
+     * coordinator 8 kB/s. Discarding late is harmless, because the retained messages are only views of a few kB each.
      */
     private static final long STABLE_MILLIS = 600_000;
 

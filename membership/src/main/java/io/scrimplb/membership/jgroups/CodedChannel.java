@@ -6,11 +6,16 @@ import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
 
 /**
- * A channel whose protocols get all their settings from our code. JGroups' own constructor reads the annotations of all their fields and
- * methods, to fill in addresses and system properties. That takes a tenth of a process's start, and lets the environment change the stack.
+ * A channel whose protocols are configured entirely in code. JGroups' own constructor scans the annotations of every
+ * protocol to inject addresses and system properties. That takes a tenth of the startup time and lets the environment
+ * alter the stack.
  */
 final class CodedChannel extends JChannel {
-    /** @param protocols bottom to top */
+    /**
+     * Creates the channel.
+     *
+     * @param protocols the protocols from bottom to top
+     */
     CodedChannel(Protocol... protocols) throws Exception {
         super(false);
         prot_stack = new ConnectedStack().setChannel(this);
@@ -26,7 +31,8 @@ final class CodedChannel extends JChannel {
             setDownProtocol(top_prot);
             TP transport = getTransport();
             transport.init();
-            // The parts of a transport that have a life cycle of their own. Other protocols have none.
+            // Initialize the transport's components that have their own lifecycle. The other protocols have no such
+            // components.
             transport.getThreadPool().init();
             transport.getAsyncExecutor().init();
             for (Protocol above = transport.getUpProtocol(); above != this; above = above.getUpProtocol()) {

@@ -22,14 +22,14 @@ import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' failure detection with two changes. Heartbeats go between {@link HeartbeatPartners}, and only if nothing
- * else has come for a while. And it reports whom it suspects before JGroups has verified it, so that a load
- * balancer can prefer other endpoints early: members without a heartbeat, and members whose connection broke, which the
- * transport reports. Any message from the member, or a view without it, ends the suspicion. Any message counts as a
- * heartbeat.
+ * JGroups' failure detection with two changes. First, heartbeats are exchanged only between {@link HeartbeatPartners}
+ * and only when idle, because any message counts as a heartbeat. Second, suspicions are reported before JGroups has
+ * verified them, so that a load balancer can prefer other endpoints early. A member is suspected if it misses
+ * heartbeats or the transport reports a broken connection. The suspicion ends with any message from the member or with
+ * a view that excludes it.
  *
- * <p>The side that notices the silence first sends a heartbeat, and the other one answers at once. The event loop of the network does both, so
- * an idle member wakes no other thread for it.
+ * <p>Whichever side first notices the silence sends a heartbeat, and the other side replies immediately. Both happen on
+ * the network's event loop, so an idle member wakes no other thread.
  */
 final class FailureDetector extends FailureDetection {
     private static final short VERIFY_ID = ClassConfigurator.getProtocolId(VERIFY_SUSPECT2.class);
@@ -46,15 +46,17 @@ final class FailureDetector extends FailureDetection {
     private final Set<Address> suspects = ConcurrentHashMap.newKeySet();
 
     /**
-     * @param whenChanged called when a suspicion begins or ends, on several JGroups threads and maybe at the same time.
-     *     Must not block. Call {@link #contains} afterwards for the current state
+     * Creates the detector.
+     *
+     * @param whenChanged called when a suspicion begins or ends, possibly concurrently on several JGroups threads. It
+     *     must not block. Use {@link #contains} to read the current state
      */
     FailureDetector(Runnable whenChanged) {
         this.whenChanged = whenChanged;
         setId(ClassConfigurator.getProtocolId(FD_ALL3.class));
     }
 
-    /** Whether a member is suspected now. */
+    /** Returns whether the member is currently suspected. */
     boolean contains(Address member) {
         return suspects.contains(member);
     }
@@ -85,7 +87,8 @@ final class FailureDetector extends FailureDetection {
             View view = event.arg();
             everybody = List.copyOf(view.getMembers());
             intervals = ClusterIntervals.of(view.size());
-            // Not reported. The view follows, and until then a member that was removed must not look healthy again.
+            // Remove departed members from the suspects, but do not notify the listener. It has not received the new
+            // view yet, so it would conclude that they have recovered.
             suspects.retainAll(view.getMembers());
         }
         return super.down(event);
@@ -113,15 +116,16 @@ final class FailureDetector extends FailureDetection {
         super.up(batch);
     }
 
-    /** Whether anybody is suspected now. */
+    /** Returns whether any member is currently suspected. */
     boolean suspectsAny() {
         return !suspects.isEmpty();
     }
 
     /**
-     * Asks quiet members for a heartbeat, and suspects those that do not answer. Call it twice a second, on one thread. Does not block.
+     * Requests heartbeats from idle members and suspects the members that do not respond. Call this twice a second from
+     * a single thread. Does not block.
      *
-     * @param quietMillis as {@link io.scrimplb.membership.transport.MemberNetwork#quietMillis}
+     * @param quietMillis see {@link io.scrimplb.membership.transport.MemberNetwork#quietMillis}
      */
     void check(ToLongFunction<Address> quietMillis) {
         if (!checking) {
@@ -146,7 +150,7 @@ final class FailureDetector extends FailureDetection {
                 : intervals.backendWaitsMillis();
     }
 
-    /** {@link #check} sends the heartbeats. */
+    /** Does nothing, because {@link #check} sends the heartbeats. */
     @Override
     protected void startHeartbeatSender() {}
 
@@ -189,8 +193,11 @@ final class FailureDetector extends FailureDetection {
     }
 
     /**
-     * Whether another backend, which is not in this view, asks whether this backend lives. It has lost its load balancers, and waits for a
-     * new view from this one. None will come, and an answer would keep it from making its own.
+     * Returns whether a message is a liveness check sent to this backend by a backend outside its view. Such checks
+     * must go unanswered.
+     *
+     * <p>The sender has lost its load balancers and wrongly expects this backend to become its coordinator. An answer
+     * would keep it waiting forever. Without one, it gives up and creates its own view.
      */
     private boolean isVerificationByOutsider(Message message) {
         return message.getHeader(VERIFY_ID) != null
@@ -200,7 +207,7 @@ final class FailureDetector extends FailureDetection {
                 && !MemberAddress.isLoadBalancer(local_addr);
     }
 
-    /** Whether a message is a heartbeat that needs an answer. Answers have the OOB flag. */
+    /** Returns whether a message is a heartbeat request. Heartbeat responses have the OOB flag. */
     private boolean isHeartbeat(Message message) {
         return message.getHeader(id) != null && !message.isFlagSet(Message.Flag.OOB);
     }

@@ -8,22 +8,20 @@ import java.util.function.Predicate;
 import org.jgroups.Address;
 
 /**
- * Decides who exchanges heartbeats. Each member exchanges them with the heads of the cluster. The
- * heads are the load balancers: one of them coordinates the cluster, and backends do not need each other. If all load
- * balancers are suspected, the first backend in the view that is not suspected is a head too, because it coordinates
- * then.
+ * Determines which members exchange heartbeats. Each member exchanges them only with a few central members, called
+ * "heads". Normally the heads are the load balancers. If all of them are suspected, the first unsuspected backend in
+ * the view becomes a head too, because it takes over as coordinator.
  *
- * <p>Heartbeats between all pairs would cost every member as much as they cost a head now. With 100 members each would
- * have 99 connections with their buffers and TLS, and a new member would need 99 handshakes instead of two or three.
- * The loss of the load balancers would cause 4,950 handshakes at once, which a busy machine does not survive.
+ * <p>All-to-all heartbeats would be far more expensive. With 100 members, each would need 99 TLS connections instead of
+ * two or three. Opening them all at once would take 4,950 handshakes, enough to overwhelm a busy machine.
  */
 final class HeartbeatPartners {
     private HeartbeatPartners() {}
 
     /**
-     * The members whose heartbeats a member expects: everybody for a head, and the heads for others.
+     * Returns the members that {@code self} monitors. A head monitors all members, and other members monitor the heads.
      *
-     * @return without the member itself
+     * @return the monitored members, excluding {@code self}
      */
     static List<Address> watched(Address self, Collection<Address> members, Predicate<Address> suspected) {
         List<Address> heads = allHeads(members, suspected);
@@ -36,9 +34,10 @@ final class HeartbeatPartners {
     }
 
     /**
-     * The heads, including suspected ones, so that they can be heard again.
+     * Returns the "heads": the members with which all others exchange heartbeats. Suspected ones are included, so that
+     * their recovery is noticed.
      *
-     * @param members in the order of the view
+     * @param members the members in view order
      */
     static List<Address> allHeads(Collection<Address> members, Predicate<Address> suspected) {
         List<Address> heads = new ArrayList<>();

@@ -48,18 +48,24 @@ import org.slf4j.LoggerFactory;
 /** Membership in a JGroups cluster, over our own {@link MemberNetwork}. */
 public final class JGroupsMembership implements Membership {
     private static final Logger LOG = LoggerFactory.getLogger(JGroupsMembership.class);
-    /** Time for the seed source to answer before a starting load balancer founds a cluster; it merges later. In ms. */
+    /**
+     * How long a starting load balancer waits for the seed source before it creates its own cluster, to be merged
+     * later.
+     */
     private static final long FIRST_SEEDS_MILLIS = 2_000;
-    /** Longest time between two readings of the seeds, ms. For a backend without a load balancer. */
+    /** Maximum seed polling interval for a backend that has no load balancer. */
     private static final long BACKEND_SEEDS_MILLIS = 5_000;
-    /** For a load balancer without another one, which may be intended. */
+    /**
+     * Maximum seed polling interval for a load balancer without peers. It is longer than a backend's interval, because
+     * a load balancer may be running alone on purpose.
+     */
     private static final long LOAD_BALANCER_SEEDS_MILLIS = 15_000;
 
     private static final Backoff JOIN_RETRY = Backoff.ofMillis(500, 30_000);
     private static final long CLOSE_MILLIS = 1_500;
-    /** Longest time that the start of a load balancer waits for the cluster, ms. */
+    /** Maximum time that a starting load balancer waits to join the cluster. */
     private static final long START_MILLIS = 8_000;
-    /** How often the start checks whether it can still succeed, ms. */
+    /** Interval at which a starting load balancer checks whether joining can still succeed. */
     private static final long STEP_MILLIS = 50;
 
     private final MembershipSpec spec;
@@ -72,10 +78,10 @@ public final class JGroupsMembership implements Membership {
     private final CountDownLatch closed = new CountDownLatch(1);
     private final CompletableFuture<Void> joined = new CompletableFuture<>();
     private final ViewLog viewLog;
-    /** Only for the dispatcher's thread. */
+    /** Accessed only on the dispatcher's thread. */
     private boolean missedLoadBalancer = true;
 
-    /** Like the field before. */
+    /** Accessed only on the dispatcher's thread. */
     private boolean searched = true;
 
     private JGroupsMembership(
@@ -131,19 +137,20 @@ public final class JGroupsMembership implements Membership {
     /**
      * Joins the cluster.
      *
-     * <p>A load balancer joins the cluster that its seeds lead to, or founds one. That takes about half a second,
-     * longer if the seed source is slow or an address does not answer, and at most {@value #START_MILLIS} ms. If the
-     * seeds lead to members that it cannot join, such as those with another secret, it founds no cluster and keeps
-     * trying in the background.
+     * <p>A load balancer joins the cluster at its seeds or creates a new cluster. This usually takes about half a
+     * second, and at most {@value #START_MILLIS} ms if the seed source or an address is slow. If the seeds lead to
+     * members that it cannot join, for example because they use a different secret, it does not create a cluster and
+     * keeps retrying in the background.
      *
-     * <p>A backend only binds its port here. It joins in the background, however long that takes, and never founds a
-     * cluster.
+     * <p>For a backend, this method only binds the port. The backend keeps trying to join in the background and never
+     * creates a cluster.
      *
-     * <p>The first call in a process replaces JGroups' message factories and log for the whole process.
+     * <p>The first call replaces JGroups' message factories and logger for the whole process.
      *
-     * @param credentials prove the identity of this member; null for a cluster without a secret
-     * @param seeds where to look for other members. Read on a thread of the membership, which does not close it
-     * @throws MembershipException if the address is refused, the port is taken or the cluster cannot be started
+     * @param credentials this member's credentials, or null for a cluster without a secret
+     * @param seeds the source of other members' addresses. It is read on a membership thread and is not closed by the
+     *     membership
+     * @throws MembershipException if the address is not allowed, the port is in use or the cluster cannot be started
      */
     public static Membership start(
             MembershipSpec spec, @Nullable Credentials credentials, SeedProvider seeds, MembershipEvents events)
@@ -151,7 +158,7 @@ public final class JGroupsMembership implements Membership {
         return start(spec, credentials, ProtocolVersions.OWN, seeds, events);
     }
 
-    /** For tests that need other protocol versions. */
+    /** Joins the cluster with the given protocol versions, which only tests need to change. */
     static Membership start(
             MembershipSpec spec,
             @Nullable Credentials credentials,
@@ -183,7 +190,8 @@ public final class JGroupsMembership implements Membership {
                             + spec.bindAddress().getHostAddress() + ": " + e.getMessage(),
                     e);
         } finally {
-            // Not in the catch block, because the caller may survive an Error.
+            // Release the port and threads after any failed start. This includes an Error, because the caller may catch
+            // it and keep running.
             if (!started) {
                 if (membership != null) {
                     membership.close();
@@ -318,7 +326,7 @@ public final class JGroupsMembership implements Membership {
         closed.countDown();
         seedReader.close();
         stack.discovery().giveUp();
-        // On another thread, because JGroups may wait for answers from other members.
+        // Close on another thread, because JGroups may wait for responses from other members.
         Thread leaving = startThread("scrimp-leave", stack.channel()::close);
         try {
             leaving.join(CLOSE_MILLIS);
@@ -329,7 +337,7 @@ public final class JGroupsMembership implements Membership {
         network.close();
     }
 
-    // The following two are for tests that break things.
+    // The next two methods are for fault injection tests.
 
     JChannel channel() {
         return stack.channel();
@@ -378,8 +386,7 @@ public final class JGroupsMembership implements Membership {
         String logged = "";
         while (!closing.get()) {
             try {
-                // Not before the seeds are read: a search without them fails, and the next one comes half a second
-                // later.
+                // Wait for the seeds first. A search without them would fail and delay joining by half a second.
                 if (!seedReader.awaitFirst(FIRST_SEEDS_MILLIS) && spec.role() == Role.LOAD_BALANCER) {
                     LOG.warn("the seed source is slow; starting without it, and joining others when it answers");
                 }
@@ -408,7 +415,7 @@ public final class JGroupsMembership implements Membership {
         }
     }
 
-    /** Waits. Returns true at once if this member closes. */
+    /** Waits for the given time. Returns true as soon as this member is closed. */
     private boolean closes(long millis) {
         try {
             return closed.await(millis, TimeUnit.MILLISECONDS);
@@ -418,7 +425,7 @@ public final class JGroupsMembership implements Membership {
         }
     }
 
-    /** Whether there is no other load balancer in the view. Then the seeds may lead to one. */
+    /** Returns whether the view contains no other load balancer, in which case the seeds may lead to one. */
     private boolean missesLoadBalancer() {
         ClusterView view = dispatcher.view();
         return view.members().stream()
@@ -427,8 +434,10 @@ public final class JGroupsMembership implements Membership {
     }
 
     /**
-     * Whether to look at the seeds often. A refused backend waits for a new view as long as an older backend answers it. The load
-     * balancers stay in its view as suspects meanwhile.
+     * Returns whether no other load balancer is available, in which case the seeds should be polled frequently.
+     *
+     * <p>A backend also treats suspected load balancers as unavailable. It cannot wait for them to leave its view: a
+     * backend that the load balancers refuse may never receive another view.
      */
     private boolean searches() {
         ClusterView view = dispatcher.view();
@@ -448,7 +457,10 @@ public final class JGroupsMembership implements Membership {
         }
     }
 
-    /** Reads the seeds again if this member lost the last other load balancer, or a backend suspects all. */
+    /**
+     * Handles a new cluster view. Rereads the seeds when this member no longer sees any other load balancer. A backend
+     * also rereads them when it suspects that all load balancers have failed.
+     */
     private void viewChanged(ClusterView view) {
         viewLog.changed(view);
         ClusterIntervals intervals = ClusterIntervals.of(view.members().size());

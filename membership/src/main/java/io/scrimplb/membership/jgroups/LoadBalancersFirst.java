@@ -9,8 +9,8 @@ import org.jgroups.Address;
 import org.jgroups.protocols.pbcast.GMS.DefaultMembershipPolicy;
 
 /**
- * Sorts the members of every view so that a load balancer comes first and coordinates the cluster, if there is one.
- * Otherwise keeps JGroups' order.
+ * Puts load balancers first in every view, because the first member coordinates the cluster. Apart from that, JGroups'
+ * order is kept.
  */
 final class LoadBalancersFirst extends DefaultMembershipPolicy {
     private static final Comparator<Address> ORDER =

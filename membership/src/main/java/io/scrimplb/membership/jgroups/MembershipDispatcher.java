@@ -51,8 +51,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs everything that JGroups reports on one thread of our own, in order, and calls the {@link MembershipEvents} from
- * there. The queue of waiting messages is bounded.
+ * Processes all JGroups events in order on a dedicated thread, which also calls the {@link MembershipEvents}. The
+ * message queue is bounded.
  */
 final class MembershipDispatcher implements Receiver, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipDispatcher.class);
@@ -65,10 +65,16 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     private final FailureLog failures = new FailureLog(LOG, "membership events");
     private final QueueBudget secretHolders = QueueBudget.ofSecrets();
     private final QueueBudget tokenHolders = QueueBudget.ofTokens();
-    /** Members of the view whose messages were dropped, until the exchange knows. */
+    /**
+     * Members whose messages were dropped. A member stays in this set until the announcement exchange is told about the
+     * loss.
+     */
     private final Set<String> withDroppedMessages = ConcurrentHashMap.newKeySet();
 
-    /** Members with a new connection, until the exchange knows. */
+    /**
+     * Members that have a new connection. A member stays in this set until the announcement exchange is told about the
+     * connection.
+     */
     private final Set<String> reconnected = ConcurrentHashMap.newKeySet();
 
     private final LongAdder dropped = new LongAdder();
@@ -78,7 +84,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     private volatile Function<UUID, @Nullable RemoteMember> peers = id -> null;
     private volatile ClusterView view;
     private volatile boolean closed;
-    /** The rest is only for this dispatcher's thread. */
+    /** This and the following fields are accessed only on the dispatcher's thread. */
     private Map<String, Address> addresses = Map.of();
 
     private List<Member> members;
@@ -86,8 +92,11 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     private boolean joined;
 
     /**
+     * Creates the dispatcher.
+     *
      * @param token whether this member has a join token
-     * @param whenViewChanged called on the same thread before {@code events} get a new view, or new suspects
+     * @param whenViewChanged called on the dispatcher's thread for each change of the view or suspects, before {@code
+     *     events} is notified
      */
     MembershipDispatcher(
             Member self,
@@ -117,8 +126,10 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     }
 
     /**
-     * @param suspected whether a member is suspected now
-     * @param peers the member with an id if there is an open connection with it, else null
+     * Attaches the dispatcher to a channel.
+     *
+     * @param suspected tests whether a member is currently suspected
+     * @param peers looks up a connected member by id, returning null if there is no open connection
      */
     void attach(JChannel attached, Predicate<Address> suspected, Function<UUID, @Nullable RemoteMember> peers) {
         this.suspected = suspected;
@@ -126,7 +137,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         channel = attached;
     }
 
-    /** The thread on which everything here runs. */
+    /** Returns the executor of the dispatcher's thread. */
     Executor thread() {
         return thread;
     }
@@ -139,7 +150,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         return exchange;
     }
 
-    /** Messages that were dropped before they reached the queue. */
+    /** Returns the number of messages dropped before they were queued. */
     long droppedMessages() {
         return dropped.sum();
     }
@@ -177,7 +188,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         run(() -> exchange.answer(memberId, placement));
     }
 
-    /** A member with a join token sent a message that is too large for it. */
+    /** Reports a message that exceeds the size limit for members with a join token. */
     void tooLarge(Address sender) {
         if (sender instanceof org.jgroups.util.UUID id) {
             run(() -> andSchedule(() -> exchange.tooLarge(MemberAddress.id(id), millis())));
@@ -188,7 +199,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         run(() -> events.problemFound(problem));
     }
 
-    /** Reports why this member finds no cluster, or misses others. */
+    /** Reports why this member cannot find its cluster or some of the members. */
     void notFound(ClusterProblem problem) {
         run(() -> events.notFound(problem));
     }
@@ -198,7 +209,10 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         run(() -> install(accepted));
     }
 
-    /** Called on several threads and in any order, so this only triggers a look at who is suspected. */
+    /**
+     * Schedules a refresh of the suspected members. The refresh reads the current state instead of taking it as an
+     * argument, because calls from different threads can arrive out of order.
+     */
     void suspectsChanged() {
         if (suspectsChanged.compareAndSet(false, true)) {
             run(() -> {
@@ -208,7 +222,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         }
     }
 
-    /** A connection opened. Of several in a row, only the newest is used. */
+    /** Handles a new connection. If several open in quick succession, only the latest is processed. */
     void connected(RemoteMember peer) {
         String id = MemberAddress.id(peer.address());
         if (view.member(id).isPresent() && reconnected.add(id)) {
@@ -235,7 +249,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         String sender = MemberAddress.id(source);
         RemoteMember peer = peer(source);
         if (peer == null) {
-            // Its last connection has closed, so it is unknown what it may say. It will be asked again.
+            // Drop the message, because the sender's permissions are unknown once its last connection has closed.
+            // drop() asks the sender for its announcement again.
             drop(sender);
             return;
         }
@@ -260,15 +275,15 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
                 andSchedule(() -> exchange.received(from, bytes, millis()));
             });
         } catch (OutOfMemoryError e) {
-            // Without this, the reserved room would never be freed, and nothing from this sender accepted any more.
+            // Release the reservation. Otherwise it would leak and eventually block all messages from this sender.
             budget.leave(sender, length);
             drop(sender);
         }
     }
 
     /**
-     * Drops a message and asks its sender again later. That takes one place in the queue, however many messages are
-     * dropped.
+     * Drops a message and schedules a request for the sender's announcement, in case the message contained it. At most
+     * one such task is queued per sender.
      */
     private void drop(String sender) {
         dropped.increment();
@@ -296,12 +311,15 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         ClusterView next = publishable();
         view = next;
         runSafely(() -> whenViewChanged.accept(next));
-        // The events get a view before the announcements of its members.
+        // Publish the view first, so that listeners know a member before they receive its announcement.
         runSafely(() -> events.viewChanged(next));
         andSchedule(() -> exchange.viewChanged(next, accepted instanceof MergeView, millis()));
     }
 
-    /** The address that the connection proved. A view that another member made may contain a false one. */
+    /**
+     * Returns the member's authenticated address if it is connected. A view created by another member may contain a
+     * forged address.
+     */
     private Address proved(Address address) {
         RemoteMember peer = address instanceof org.jgroups.util.UUID id ? peer(id) : null;
         return peer == null ? address : peer.address();
@@ -349,7 +367,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         andSchedule(() -> exchange.runDue(millis()));
     }
 
-    /** Runs a task and then schedules the next question, even if the task fails. */
+    /** Runs a task and then reschedules the timer, even if the task fails. */
     private void andSchedule(Runnable work) {
         try {
             work.run();
@@ -367,7 +385,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         try {
             out.send(new BytesMessage(address, bytes));
         } catch (Exception e) {
-            // This member closes, or the other one leaves. If the other one stays, it is asked again.
+            // Sending fails when this member or the recipient is leaving. No retry is needed here: a recipient that
+            // stays in the cluster will be queried again.
             LOG.debug("cannot send to {}: {}", to.name(), e.getMessage());
         }
     }
@@ -388,7 +407,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         };
     }
 
-    /** Runs a task that may throw anything: the thread and the other events must go on. */
+    /** Runs a task and logs anything it throws, so that later events are still processed. */
     private void runSafely(Runnable task) {
         try {
             task.run();
@@ -401,7 +420,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
-    /** After this returns, no event is called any more, except one that is running. */
+    /** Stops the dispatcher. A running callback may finish, but no new events are delivered. */
     @Override
     public void close() {
         closed = true;

@@ -19,18 +19,24 @@ import org.jgroups.util.MergeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How JGroups merges the views that {@link PartitionMerger} has found. It differs in who leads a merge, which id the
- * merged view gets, and who passes that view on.
+ * Merges the views found by {@link PartitionMerger}. It differs from JGroups' merger in how the merge leader and the
+ * new view id are chosen, and in how the merged view is distributed.
  */
 final class MergeSteps extends Merger {
     private final ViewRules rules;
     private final LongSupplier highestId;
 
-    /** The last merge in which this member answered for others, which then wait for the merged view from it. */
+    /**
+     * The last merge in which this member responded on behalf of other members. They rely on this member to forward the
+     * merged view.
+     */
     private volatile @Nullable MergeId answeredForOthers;
 
     /**
-     * @param highestId of all views that this member has made or seen, also those that it did not install
+     * Creates the merger.
+     *
+     * @param highestId supplies the highest id of any view that this member has created or seen, even if it was not
+     *     installed
      */
     MergeSteps(GMS views, ViewRules rules, LongSupplier highestId) {
         super(views);
@@ -51,8 +57,10 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * A load balancer, if one coordinates anybody. JGroups chooses a backend when each load balancer takes another one
-     * for the coordinator, and no load balancer follows a backend with a join token.
+     * Chooses the member that leads a merge, preferring a load balancer.
+     *
+     * <p>JGroups' own choice can be a backend, for example when two load balancers each regard the other as
+     * coordinator. If that backend has a join token, the load balancers reject it as leader and the merge fails.
      */
     @Override
     protected @Nullable Address determineMergeLeader(Map<Address, View> views) {
@@ -60,7 +68,7 @@ final class MergeSteps extends Merger {
         if (chosen != null && MemberAddress.isLoadBalancer(chosen)) {
             return chosen;
         }
-        // JGroups cancels a merge whose leader created none of the views.
+        // The leader must have created one of the views, or JGroups cancels the merge.
         return views.values().stream()
                 .map(View::getCreator)
                 .filter(creator -> views.containsKey(creator) && MemberAddress.isLoadBalancer(creator))
@@ -69,8 +77,10 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Reports the next view id. A merge stops further changes, but not the one that the coordinator is making. Its view
-     * would get the id of the merged view, and each member would keep whichever of the two came first.
+     * Reports a view id one higher than any seen so far, so that the merge leader skips that id.
+     *
+     * <p>A regular view change may be about to use the skipped id. If the merged view used it too, each member would
+     * keep whichever view arrived first, and the members would disagree.
      */
     @Override
     protected void sendMergeResponse(Address leader, View view, Digest digest, MergeId merge) {
@@ -82,8 +92,10 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Also sends the view to the followers of members with join tokens. They refuse a view with a load balancer from
-     * such a member.
+     * Sends the merged view to each partition's coordinator, which normally forwards it to its members.
+     *
+     * <p>If a coordinator has a join token, the view is also sent directly to its members. They would reject a view
+     * from that coordinator if it adds a load balancer.
      */
     @Override
     protected void sendMergeView(Collection<Address> coordinators, MergeData merged, MergeId merge) {
@@ -101,7 +113,10 @@ final class MergeSteps extends Merger {
         super.sendMergeView(receivers, merged, merge);
     }
 
-    /** JGroups has every receiver pass the view on to all members, which would connect each backend with each. */
+    /**
+     * Installs the merged view. The view is forwarded only if this member represented other members in the merge. In
+     * stock JGroups, every receiver forwards the view, which would open connections between all backends.
+     */
     @Override
     public void handleMergeView(MergeData merged, MergeId merge) {
         if (merge.equals(answeredForOthers) || !matchMergeId(merge)) {

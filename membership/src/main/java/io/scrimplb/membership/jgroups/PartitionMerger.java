@@ -29,36 +29,38 @@ import org.jgroups.util.TimeScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' merging of partitions, made faster and cheaper. Each member reports its view only to the seeds, the load
- * balancers and its coordinator, and sends the report directly. Stock MERGE3 first asks everybody for all addresses,
- * each time; with 100 members that is an answer of 10 kB. The first report from another partition starts a comparison
- * of views at once, is answered, and is forwarded to the coordinator of that partition.
+ * A faster and cheaper version of JGroups' partition merging. Members detect partitions by reporting their views to
+ * each other. Stock MERGE3 runs a full discovery before each report, which yields 10 kB responses with 100 members.
+ * This version reports directly to the seeds, the load balancers and the coordinator.
  *
- * <p>While nothing changes, members of one view have nothing to tell each other. They then report once a minute, and at the usual pace only to
- * addresses outside their view.
+ * <p>On the first report from another partition, a member immediately compares the views, replies, and reports to that
+ * partition's coordinator.
  *
- * <p>A merge leaves out members that join while it runs, or that answer too late. They keep a view whose coordinator is
- * alive, so they never form a partition of their own. Each of them takes part in the next merge by itself. So does a
- * backend that still follows the process which a load balancer has replaced, without waiting for the other backends.
+ * <p>In a stable cluster, members report to each other only once a minute. Addresses outside the view still get reports
+ * at the normal rate.
+ *
+ * <p>A member can be left with an outdated view, for example by responding too late to a merge, or because its
+ * coordinator's process was replaced. No coordinator represents such a member, so it takes part in the next merge
+ * individually.
  */
 final class PartitionMerger extends MERGE3 {
-    /** Time for answers to arrive before views are compared, ms. */
+    /** How long to wait for replies before comparing views. */
     private static final long SETTLE_MILLIS = 150;
     /**
-     * Shortest time between two reactions of one kind to other members' reports, ms. Otherwise two partitions could
-     * trigger each other for ever.
+     * Minimum interval between reactions of the same kind to other members' reports. Without it, two partitions could
+     * trigger each other forever.
      */
     private static final long PAUSE_MILLIS = 1_000;
     /**
-     * Members of another partition that are contacted at a time. A member with a join token may have invented their
-     * addresses.
+     * Maximum number of members of another partition to contact at once. The limit is needed because a member with a
+     * join token could list forged addresses to make this member open many connections.
      */
     private static final int MAX_CONTACTED = 32;
 
-    /** Reports at the usual pace after the last sign of a change. */
+    /** Number of reports sent at the normal rate after the last sign of a change. */
     private static final int UNSETTLED_REPORTS = 10;
 
-    /** Between two reports to members of the own view afterwards, ms. */
+    /** Interval between reports to members of the same view once the cluster is stable. */
     private static final long SETTLED_MILLIS = 60_000;
 
     private final Supplier<? extends Collection<IpAddress>> addresses;
@@ -69,16 +71,23 @@ final class PartitionMerger extends MERGE3 {
     private final AtomicLong lastContact = longAgo();
     private final AtomicLong lastAnswer = longAgo();
     private final AtomicLong lastIntroduction = longAgo();
-    /** Members with join tokens have their own pause, so that they cannot delay the others. */
+    /**
+     * When a tenant's view report last made this member contact another partition's coordinator. Tenants have their own
+     * rate limit for this, so that they cannot use up the limit for trusted members.
+     */
     private final AtomicLong lastRestrictedIntroduction = longAgo();
 
     /** Whether the next report comes only after {@link #SETTLED_MILLIS}. */
     private volatile boolean resting;
 
     /**
-     * @param addresses of seeds and load balancers, maybe including this member; must not block
-     * @param leadsIntoView whether an address that no member advertises leads to one all the same; must not block
-     * @param rules which views to believe
+     * Creates the protocol.
+     *
+     * @param addresses supplies the addresses of seeds and load balancers, possibly including this member; must not
+     *     block
+     * @param leadsIntoView tests whether an address reaches a member of the view although no member advertises it; must
+     *     not block
+     * @param rules decides which views are trusted
      */
     PartitionMerger(
             Supplier<? extends Collection<IpAddress>> addresses,
@@ -88,8 +97,8 @@ final class PartitionMerger extends MERGE3 {
         this.addresses = addresses;
         this.rules = rules;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
-        // No limit: JGroups would drop the lowest addresses, which are the load balancers.
-        // The limit on connections bounds the number of participants.
+        // Do not limit the number of merge participants. JGroups would enforce a limit by dropping the lowest
+        // addresses, and those belong to the load balancers. The connection limit already bounds the number.
         setMaxParticipantsInMerge(0);
         setIntervals(1);
     }
@@ -102,7 +111,7 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /** Something may have changed, so this member reports at the usual pace again. Does not block. */
+    /** Resumes reporting at the normal rate because the cluster may have changed. Does not block. */
     void unsettle() {
         if (unsettledReports.getAndSet(UNSETTLED_REPORTS) == 0) {
             timer.execute(this::restartTasks, false);
@@ -117,14 +126,14 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /** The seeds were read, and may lead to another partition now. */
+    /** Resumes reporting if the newly read seeds may lead to another partition. */
     void seedsRead() {
         if (resting && !outsiders().isEmpty()) {
             unsettle();
         }
     }
 
-    /** The addresses of seeds and load balancers that lead to no member of the view. */
+    /** Returns the seed and load balancer addresses that do not belong to a member of the view. */
     private List<IpAddress> outsiders() {
         View mine = view;
         Set<IpAddress> outside = new HashSet<>(addresses.get());
@@ -141,13 +150,14 @@ final class PartitionMerger extends MERGE3 {
     @Override
     public Object down(Event event) {
         if (event.getType() == Event.TMP_VIEW) {
-            // JGroups would stop both tasks until the view is installed. That never happens if it has arrived by
-            // another way already, as a merged view may.
+            // Hide this advance notice of a view from the superclass, which would stop its periodic tasks until the
+            // view is installed. If the view has already been installed during a merge, the tasks would never restart.
             return down_prot.down(event);
         }
         if (event.getType() == Event.VIEW_CHANGE) {
             View next = event.arg();
-            // Both tasks restart with every view, and use the new intervals then.
+            // Adapt the intervals to the new cluster size. They take effect at once, because JGroups restarts its
+            // periodic tasks on every view change.
             setIntervals(next.size());
             unsettledReports.set(UNSETTLED_REPORTS);
         }
@@ -192,7 +202,8 @@ final class PartitionMerger extends MERGE3 {
             unsettle();
         }
         boolean leftOut = isLeftOut(sender, id, mine) || followsPredecessor(sender, id.getCreator(), mine);
-        // JGroups asks one member for each view id, and none that has the id of its own view.
+        // Before a merge, JGroups queries one member for each view id that differs from ours. If the sender was left
+        // out of an earlier merge, record it under a unique view id, so that it is certain to be queried.
         super.addInfo(sender, leftOut ? new ViewId(sender, id.getId()) : id, name, address);
         if (address == null) {
             return;
@@ -204,11 +215,13 @@ final class PartitionMerger extends MERGE3 {
                     checkSoon();
                 }
             } else if (leftOut && id.getId() < mine.getViewId().getId()) {
-                // It does not answer in turn. This answer has no rate limit, so it goes only to the sender itself.
+                // Tell the sender about the newer view that it has missed. No rate limit is needed, because this
+                // triggers no further reply. Do not use the address in its message, which is not authenticated.
                 report(sender);
             }
         }
-        // Only a coordinator leads a merge. The other view's coordinator may be no seed, and may not know this member.
+        // Only a coordinator can lead a merge. The other view's coordinator may not be a seed and may not know this
+        // member, so report to it directly.
         Address coordinator = id.getCreator();
         if (!coordinator.equals(sender)
                 && !coordinator.equals(mine.getCoord())
@@ -217,7 +230,10 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /** Whether a backend is missing from this view, and its coordinator was an earlier process at the address of a load balancer in it. */
+    /**
+     * Returns whether a backend is outside the view and still follows an outdated coordinator. A coordinator is
+     * outdated if a new load balancer process has replaced it at the same address.
+     */
     private static boolean followsPredecessor(Address member, Address coordinator, View mine) {
         return !mine.containsMember(member)
                 && !MemberAddress.isLoadBalancer(member)
@@ -228,14 +244,17 @@ final class PartitionMerger extends MERGE3 {
                         .anyMatch(present -> addressOf(present).equals(addressOf(coordinator)));
     }
 
-    /** Whether a member is missing from this view, although its coordinator is in it and its view is not newer. */
+    /**
+     * Returns whether a member has been left out of the local view. This is the case if the local view contains the
+     * member's coordinator but not the member, and is at least as new as the member's view.
+     */
     private static boolean isLeftOut(Address member, ViewId theirs, View mine) {
         return !mine.containsMember(member)
                 && mine.containsMember(theirs.getCreator())
                 && theirs.getId() <= mine.getViewId().getId();
     }
 
-    /** Only one of the three types of messages has content: the one with a view. */
+    /** Validates view responses, the only one of the three message types with a payload. */
     @Override
     protected @Nullable Object handle(MergeHeader header, Message message) {
         if (!message.hasArray()) {
@@ -248,7 +267,7 @@ final class PartitionMerger extends MERGE3 {
             return null;
         }
         if (theirs.deepEquals(mine)) {
-            // Its report was older than this answer.
+            // The views now agree, so the sender's earlier report was outdated.
             view_rsps.add(sender, mine);
         } else if (mine.containsMember(sender) || rules.hasRoom(sender, mine)) {
             compare(sender, rules.withBelievableId(sender, theirs, mine), mine);
@@ -260,7 +279,10 @@ final class PartitionMerger extends MERGE3 {
         return view.getViewId() != null && view.getCreator() != null && view.getMembersRaw() != null && view.size() > 0;
     }
 
-    /** Hands on what is believed of a view that differs from this member's. */
+    /**
+     * Handles a sender's view that differs from the local view. Only the part that can be trusted is recorded for the
+     * merge.
+     */
     private void compare(Address sender, View theirs, View mine) {
         boolean restricted = rules.restricted(sender);
         boolean followsOneOfMine = !sender.equals(theirs.getCreator()) && mine.containsMember(theirs.getCreator());
@@ -274,14 +296,19 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /** A view by which a member joins the merge alone, and neither leads it nor names anybody else. */
+    /**
+     * Returns a view that lets a member join the merge on its own. With this view, the member neither leads the merge
+     * nor brings in other members.
+     */
     private static View onlyItself(Address member, View theirs, View mine) {
         Address coordinator = mine.getCoord();
         long id = theirs.getViewId().getId();
-        // JGroups takes views with one id for equal, whatever their members are.
+        // Make sure that the id differs from our own view's id. Otherwise JGroups would treat the two views as equal,
+        // even though their members differ.
         long number = id == mine.getViewId().getId() ? id - 1 : id;
-        // A member does not answer a coordinator that it does not know, so the leader has to ask it directly.
-        // JGroups may then choose it as the leader, unless it is a backend and the coordinator is a load balancer.
+        // A backend that does not know our coordinator would ignore its messages. List that backend alone in the view,
+        // so that the merge leader queries it directly. This is only safe for a backend under a load balancer; in other
+        // cases, JGroups might pick the lone member as merge leader.
         return !theirs.containsMember(coordinator)
                         && MemberAddress.isLoadBalancer(coordinator)
                         && !MemberAddress.isLoadBalancer(member)
@@ -289,7 +316,7 @@ final class PartitionMerger extends MERGE3 {
                 : View.create(coordinator, number, coordinator, member);
     }
 
-    /** Whether the pause since the last time is over. If so, the next one begins. */
+    /** Returns whether the rate limit allows an action now, and if so records the time. */
     private static boolean due(AtomicLong lastTime) {
         long now = System.nanoTime();
         long last = lastTime.get();
@@ -300,7 +327,10 @@ final class PartitionMerger extends MERGE3 {
         return new AtomicLong(System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
     }
 
-    /** Connects to the unknown members of a view, so that this view can be believed next time. */
+    /**
+     * Connects to the unknown members of another partition's view. A connection proves that a member exists, so the
+     * view can be accepted the next time it arrives.
+     */
     private void contactUnknownMembers(View theirs) {
         if (!due(lastContact)) {
             return;

@@ -10,10 +10,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * Thread-safe.
  */
 final class QueueBudget {
-    /** Heap that a message takes in addition to its bytes. */
+    /** Heap overhead of a queued message, in addition to its payload. */
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
-    /** On a small heap, the total is this part of it. */
+    /** On a small heap, the total limit is the heap size divided by this number. */
     private static final int HEAP_PART = 24;
 
     private final long senderBytes;
@@ -22,8 +22,10 @@ final class QueueBudget {
     private final ConcurrentMap<String, Long> bySender = new ConcurrentHashMap<>();
 
     /**
-     * @param messageBytes largest message; each sender has room for two
-     * @param senders how many senders can use all of their room at the same time
+     * Creates a budget.
+     *
+     * @param messageBytes the maximum message size; each sender may queue two such messages
+     * @param senders the number of senders that can use their full allowance at the same time
      */
     private QueueBudget(int messageBytes, int senders) {
         this.senderBytes = 2L * (messageBytes + MESSAGE_OVERHEAD_BYTES);
@@ -32,17 +34,17 @@ final class QueueBudget {
                 Math.min(senders * senderBytes, Runtime.getRuntime().maxMemory() / HEAP_PART));
     }
 
-    /** For members with the cluster secret: 2 MiB each, 8 MiB in total. */
+    /** Returns the budget for members with the cluster secret: 2 MiB each and 8 MiB in total. */
     static QueueBudget ofSecrets() {
         return new QueueBudget(WireLimits.MESSAGE_BYTES, 4);
     }
 
-    /** For members with a join token: 120 kB each, 4 MB in total. */
+    /** Returns the budget for members with a join token: 120 kB each and 4 MB in total. */
     static QueueBudget ofTokens() {
         return new QueueBudget(WireLimits.TOKEN_MESSAGE_BYTES, 32);
     }
 
-    /** Reserves room for a message until {@link #leave}. Returns false if there is none. */
+    /** Reserves space for a message until {@link #leave} is called. Returns false if the budget is exhausted. */
     boolean enter(String sender, int bytes) {
         long weight = weight(bytes);
         if (total.addAndGet(weight) > totalBytes) {
@@ -59,11 +61,11 @@ final class QueueBudget {
     void leave(String sender, int bytes) {
         long weight = weight(bytes);
         total.addAndGet(-weight);
-        // Senders without waiting messages are removed, because anybody can invent a sender.
+        // Remove senders that have no queued messages, because an attacker can make up any number of sender ids.
         bySender.computeIfPresent(sender, (id, waiting) -> waiting > weight ? Long.valueOf(waiting - weight) : null);
     }
 
-    /** Number of senders with waiting messages. */
+    /** Returns the number of senders with queued messages. */
     int senders() {
         return bySender.size();
     }

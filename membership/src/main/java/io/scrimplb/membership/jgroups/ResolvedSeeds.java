@@ -7,21 +7,21 @@ import java.util.Map;
 import org.jgroups.stack.IpAddress;
 
 /**
- * The seeds as they were last read, with their names resolved.
+ * The most recently read seeds, with their host names resolved.
  *
- * @param read whether they were read at all; there are none before
- * @param bySeed the addresses of each seed, by {@code host:port}, in the order of the source. Empty for an unknown
- *     name
+ * @param read whether the seeds have been read yet
+ * @param bySeed the addresses of each seed, keyed by {@code host:port} in source order. An unresolvable name has an
+ *     empty list
  */
 record ResolvedSeeds(boolean read, Map<String, List<IpAddress>> bySeed) {
-    /** Not read yet. */
+    /** The value before the seeds are first read. */
     static final ResolvedSeeds NONE = new ResolvedSeeds(false, Map.of());
 
     ResolvedSeeds {
         bySeed = Collections.unmodifiableMap(new LinkedHashMap<>(bySeed));
     }
 
-    /** All addresses, without duplicates. */
+    /** Returns all addresses, without duplicates. */
     List<IpAddress> addresses() {
         return bySeed.values().stream().flatMap(List::stream).distinct().toList();
     }

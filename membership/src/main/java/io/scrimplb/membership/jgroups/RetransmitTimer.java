@@ -6,9 +6,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jgroups.util.TimeScheduler;
 
-/** Runs the acknowledgements and retransmissions of a protocol only after it had messages. JGroups would run them all the time. Thread-safe. */
+/**
+ * Runs a protocol's acknowledgement and retransmission task only after recent traffic, instead of continuously as
+ * JGroups does. Thread-safe.
+ */
 final class RetransmitTimer {
-    /** Between two runs of JGroups' own timer, ms. It ends unused connections, and repairs what no message points to. */
+    /**
+     * Interval of JGroups' built-in retransmission timer, which is slowed down but not disabled. It is still needed to
+     * close unused connections, and to resend a lost message if no later message reveals the gap.
+     */
     static final long IDLE_MILLIS = 30_000;
 
     private final long intervalMillis;
@@ -18,8 +24,10 @@ final class RetransmitTimer {
     private final AtomicInteger runsLeft = new AtomicInteger();
 
     /**
-     * @param runs after the last message
-     * @param task returns whether a message is still missing or unacknowledged; must not block
+     * Creates a timer.
+     *
+     * @param runs the number of runs after the last message
+     * @param task returns whether any message is still missing or unacknowledged; must not block
      */
     RetransmitTimer(long intervalMillis, int runs, BooleanSupplier task) {
         this.intervalMillis = intervalMillis;
@@ -27,7 +35,7 @@ final class RetransmitTimer {
         this.task = task;
     }
 
-    /** A message has passed. */
+    /** Schedules the retransmission task. Call this whenever a message is sent or received. */
     void wake(TimeScheduler timer) {
         runsLeft.set(runs);
         plan(timer);
@@ -38,14 +46,14 @@ final class RetransmitTimer {
             try {
                 var unused = timer.schedule(() -> run(timer), intervalMillis, TimeUnit.MILLISECONDS, false);
             } catch (OutOfMemoryError e) {
-                // The next message tries again.
+                // Clear the flag, so that scheduling is retried when the next message is sent or received.
                 planned.set(false);
             }
         }
     }
 
     private void run(TimeScheduler timer) {
-        // First, so that a message that comes during the task gets a run of its own.
+        // Reset the flag first, so that a message arriving during the task schedules another run.
         planned.set(false);
         if (task.getAsBoolean()) {
             wake(timer);

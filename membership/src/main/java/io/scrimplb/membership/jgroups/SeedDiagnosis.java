@@ -21,15 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Explains why a member finds no cluster through its seeds: one line for all seeds with the same cause, and another one
- * when the cause changes. A cause that only a change of configuration can fix is logged at once. Others are logged
- * after a few seconds, because a load balancer may still be starting. Thread-safe.
+ * Logs why a member cannot find a cluster through its seeds. Seeds that fail for the same cause share one log line, and
+ * a new line is logged when the cause changes. Causes that require a configuration change are logged at once. Other
+ * causes are logged after a few seconds, because a load balancer may still be starting. Thread-safe.
  */
 final class SeedDiagnosis {
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiagnosis.class);
-    /** Time of searching before an unreachable seed is logged. */
+    /** How long to search before logging an unreachable seed. */
     static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
-    /** Time for a member at a seed to find a cluster itself. */
+    /**
+     * A seed may be reachable but not be in a cluster itself. This is how long to keep searching before warning about
+     * such a seed.
+     */
     private static final long NO_CLUSTER_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private static final ClusterProblem NAME_UNKNOWN = Kind.SEED_UNREACHABLE.of(
@@ -48,10 +51,12 @@ final class SeedDiagnosis {
     private long sinceNanos;
 
     /**
-     * @param versions what this program supports
-     * @param dialResult result of the last attempt to connect to an address
-     * @param trouble gets every message that is logged
-     * @param nanos a clock like {@link System#nanoTime}
+     * Creates an instance.
+     *
+     * @param versions the protocol versions that this program supports
+     * @param dialResult returns the result of the last connection attempt to an address
+     * @param trouble receives every logged message
+     * @param nanos a time source like {@link System#nanoTime}
      */
     SeedDiagnosis(
             String clusterName,
@@ -68,7 +73,7 @@ final class SeedDiagnosis {
         this.nanos = nanos;
     }
 
-    /** A search found no cluster. */
+    /** Records that a search found no cluster, and logs any new causes. */
     synchronized void searchFailed(ResolvedSeeds seeds) {
         if (!seeds.read()) {
             return;
@@ -80,12 +85,15 @@ final class SeedDiagnosis {
         diagnose(seeds, nanos.getAsLong() - sinceNanos);
     }
 
-    /** This member has a cluster, but misses others. Logs only what a change of configuration has to fix. */
+    /**
+     * Diagnoses the seeds when this member is in a cluster but other members are missing. Only configuration errors are
+     * logged.
+     */
     synchronized void othersMissing(ResolvedSeeds seeds) {
         diagnose(seeds, 0);
     }
 
-    /** The search succeeded, or was given up. */
+    /** Records that the search has succeeded or been abandoned. */
     synchronized void searchEnded() {
         searching = false;
     }
@@ -95,7 +103,8 @@ final class SeedDiagnosis {
         if (!seeds.read()) {
             return Optional.of(Kind.JOIN_PENDING.of("the seeds have not been read yet"));
         }
-        // An unknown name does not count: some name servers list a load balancer only once it is ready.
+        // Skip seeds whose names do not resolve. Some name servers list a load balancer only once it is ready. If a
+        // missing name counted as isolation, the first load balancer would never become ready.
         for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
             for (IpAddress address : seed.getValue()) {
                 DialResult found = resultOf(address);
@@ -138,7 +147,7 @@ final class SeedDiagnosis {
         return dialResult.apply(new InetSocketAddress(address.getIpAddress(), address.getPort()));
     }
 
-    /** The result that says most, of all addresses of a seed. */
+    /** Returns the most informative result among a seed's addresses. */
     private DialResult best(List<IpAddress> addresses) {
         DialResult best = null;
         for (IpAddress address : addresses) {
@@ -153,7 +162,11 @@ final class SeedDiagnosis {
         return best;
     }
 
-    /** @param wouldFound whether to say so if the result keeps this member from founding a cluster */
+    /**
+     * Returns the explanation for a connection result, or empty if there is nothing to report yet.
+     *
+     * @param wouldFound whether to mention that the result prevents this member from creating a cluster
+     */
     private Optional<ClusterProblem> cause(DialResult found, long searchedNanos, boolean wouldFound) {
         String detail = found.detail();
         String founding = wouldFound && found.outcome().forbidsFounding()

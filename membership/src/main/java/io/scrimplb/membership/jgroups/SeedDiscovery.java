@@ -40,13 +40,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds other members through the seeds, and through load balancers that were in an earlier view, in case the seeds
- * cannot be read. A backend searches until it finds a coordinator. It never founds a cluster, because nobody would
- * route to it. A load balancer founds one if it finds nobody, unless its seeds lead to members that it cannot join,
- * such as those with another secret.
+ * Discovers other members through the seeds. It also tries the load balancers from earlier views, in case the seeds
+ * cannot be read.
+ *
+ * <p>A backend searches until it finds a coordinator. It never creates a cluster, because it is of no use without a
+ * load balancer.
+ *
+ * <p>A load balancer creates a cluster if it finds no members. If it finds members but cannot join them, for example
+ * because they use a different secret, it keeps searching.
  */
 final class SeedDiscovery extends Discovery {
-    /** This member closes while it is joining. */
+    /** Thrown if this member is closed while joining. */
     static final class JoinAbortedException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -56,23 +60,23 @@ final class SeedDiscovery extends Discovery {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiscovery.class);
-    /** Time for an answer to a discovery request, ms. */
+    /** Timeout for a discovery request. */
     private static final long SEARCH_MILLIS = 400;
-    /** Pause after the first unsuccessful search, ms. Grows to the longest. */
+    /** Delay after the first unsuccessful search. It grows with each retry, up to the maximum. */
     private static final long PAUSE_MILLIS = 200;
 
     private static final long LONGEST_PAUSE_MILLIS = 2_000;
-    /** How often a starting load balancer checks whether it may found a cluster, ms. */
+    /** Interval at which a starting load balancer checks whether it may create a cluster. */
     private static final long STEP_MILLIS = 20;
-    /** Time for the seeds to accept a TCP connection before a load balancer founds a cluster. */
+    /** How long a load balancer waits for the seeds to accept a TCP connection before it creates a cluster. */
     private static final long CONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
-    /** Time for a seed that accepted the connection to introduce itself, and for a member to name the coordinator. */
+    /** How long to wait for a connected seed to identify itself and report its coordinator. */
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** Load balancers that are remembered after they left: number and time. */
+    /** Maximum number of load balancer addresses remembered from earlier views. */
     private static final int MAX_REMEMBERED = 16;
 
     private static final long REMEMBERED_NANOS = TimeUnit.HOURS.toNanos(1);
-    /** Smallest entry of a discovery answer, bytes. */
+    /** Minimum size of an entry in a discovery response. */
     private static final int MIN_PING_DATA_BYTES = 4;
 
     private final Role role;
@@ -85,8 +89,10 @@ final class SeedDiscovery extends Discovery {
     private @Nullable String logged;
 
     /**
-     * @param seeds as they were last read
-     * @param dialResult result of the last attempt to connect to an address
+     * Creates the protocol.
+     *
+     * @param seeds supplies the most recently read seeds
+     * @param dialResult returns the result of the last connection attempt to an address
      */
     SeedDiscovery(
             Role role,
@@ -98,7 +104,7 @@ final class SeedDiscovery extends Discovery {
         this.dialResult = dialResult;
         this.diagnosis = diagnosis;
         setId(ClassConfigurator.getProtocolId(TCPPING.class));
-        // Members learn each other's addresses from this.
+        // Include all known members in discovery responses, so that members learn each other's addresses.
         returnEntireCache(true);
     }
 
@@ -109,7 +115,7 @@ final class SeedDiscovery extends Discovery {
         wake.release();
     }
 
-    /** The seeds were read again: searches at once. */
+    /** Triggers an immediate search because the seeds have been reread. */
     void seedsRead() {
         wake.release();
     }
@@ -132,7 +138,8 @@ final class SeedDiscovery extends Discovery {
         if (!initial) {
             return super.findMembers(members, initial, async, timeout);
         }
-        // Ignores the timeout parameter, which is the one for joining.
+        // Keep searching until there is a result. The timeout parameter is ignored, because it is meant for the join
+        // request that follows.
         long pause = PAUSE_MILLIS;
         long started = System.nanoTime();
         while (!givenUp) {
@@ -154,7 +161,10 @@ final class SeedDiscovery extends Discovery {
         throw new JoinAbortedException();
     }
 
-    /** Waits for the answer of a coordinator. A load balancer stops as soon as nobody can answer any more. */
+    /**
+     * Waits for a coordinator to respond, and returns whether the search is over. A load balancer stops early if no
+     * response is possible.
+     */
     private boolean answered(Responses responses, long started) {
         if (role == Role.BACKEND) {
             responses.waitFor(SEARCH_MILLIS);
@@ -166,19 +176,20 @@ final class SeedDiscovery extends Discovery {
             }
             if (responses.isEmpty() && mayFound(started)) {
                 diagnosis.othersMissing(seeds.get());
-                // Ends the wait of the protocol above too.
+                // End the search, so that JGroups creates the cluster without waiting for more responses.
                 responses.done();
                 return true;
             }
             responses.waitFor(STEP_MILLIS);
         }
-        // If others answered that have no cluster either, the protocol above decides who founds it.
+        // No coordinator answered. If other members did, they have no cluster either, so end the search and let JGroups
+        // choose which member creates it.
         return !responses.isEmpty();
     }
 
     /**
-     * Whether a load balancer that found nobody may found a cluster. Not while an address may still answer, and never
-     * if there are members that it cannot join.
+     * Returns whether this load balancer may create a cluster after finding no members. Returns false while any dialled
+     * address could still respond. Also returns false if members exist but this load balancer cannot join them.
      */
     private boolean mayFound(long started) {
         long waited = System.nanoTime() - started;
@@ -227,7 +238,7 @@ final class SeedDiscovery extends Discovery {
         if (buffer == null || length < Integer.BYTES) {
             return null;
         }
-        // JGroups allocates a list of this length, which a stranger chose.
+        // Validate this untrusted count, because JGroups allocates a list of that size.
         int entries = Bits.readInt(buffer, offset);
         return entries < 0 || entries > length / MIN_PING_DATA_BYTES
                 ? null
@@ -242,7 +253,7 @@ final class SeedDiscovery extends Discovery {
         }
     }
 
-    /** Addresses of the seeds, and of load balancers in the current or an earlier view. */
+    /** Returns the addresses of the seeds and of load balancers from the current or earlier views. */
     Collection<IpAddress> targets() {
         Set<IpAddress> targets = new LinkedHashSet<>(seeds.get().addresses());
         long now = System.nanoTime();
@@ -288,7 +299,7 @@ final class SeedDiscovery extends Discovery {
         String line = addresses.isEmpty()
                 ? "looking for a load balancer, but the seed list is still empty"
                 : "looking for a load balancer at " + String.join(", ", addresses);
-        // Nothing is known before the seeds were read.
+        // Log the line only when it changes. Do not report an empty seed list before the seeds have been read.
         if ((resolved.read() || !addresses.isEmpty()) && !line.equals(logged)) {
             logged = line;
             LOG.info(line);

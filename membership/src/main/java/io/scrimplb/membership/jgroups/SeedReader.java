@@ -27,19 +27,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the seeds again and again on a thread of its own: often while this member misses others, and rarely otherwise.
- * Also resolves their names there, so that nothing else waits for a source or for DNS.
+ * Polls the seed source on a dedicated thread, frequently while this member is searching for others and rarely
+ * otherwise. Host names are resolved on the same thread, so no other thread blocks on the source or on DNS.
  */
 final class SeedReader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SeedReader.class);
-    /** Seeds that are used. Further ones are ignored. */
+    /** Maximum number of seeds. Additional seeds are ignored. */
     private static final int MAX_SEEDS = 64;
-    /** Time to the next reading while this member misses others, ms. Grows from this value to the longest. */
+    /** Initial polling interval while searching for other members. It grows up to a maximum. */
     private static final long SEARCHING_MILLIS = 1_000;
 
-    /** Each time, the interval grows by this fraction of itself. */
+    /** The polling interval grows by 1/GROWTH after each poll. */
     private static final int GROWTH = 4;
-    /** Time to the next reading otherwise, ms. */
+    /** Polling interval while not searching. */
     private static final long SETTLED_MILLIS = 60_000;
 
     private static final double JITTER = 0.2;
@@ -54,19 +54,21 @@ final class SeedReader implements AutoCloseable {
     private final ScheduledExecutorService thread;
     private final CountDownLatch readOnce = new CountDownLatch(1);
     private volatile ResolvedSeeds current = ResolvedSeeds.NONE;
-    /** The rest is only for this reader's thread. */
+    /** This and the following fields are accessed only on the reader's thread. */
     private boolean failing;
 
     private long searchingMillis = SEARCHING_MILLIS;
     private @Nullable Future<?> next;
 
     /**
-     * @param overwritten whether this process publishes seeds itself, and so overwrites and reports a corrupt seed
-     *     object
-     * @param longestSearchingMillis longest time between two readings while this member misses others
-     * @param searching whether this member misses others
-     * @param whenRead called on this reader's thread after each reading; must not block
-     * @param trouble called when a source cannot be read; again only after it could be read
+     * Creates a reader.
+     *
+     * @param overwritten whether this process also publishes seeds, in which case the publisher reports and overwrites
+     *     corrupt data
+     * @param longestSearchingMillis the maximum polling interval while searching
+     * @param searching whether this member is searching for other members
+     * @param whenRead called on the reader's thread after each poll; must not block
+     * @param trouble called once each time the source becomes unreadable
      */
     SeedReader(
             SeedProvider provider,
@@ -92,17 +94,17 @@ final class SeedReader implements AutoCloseable {
         thread.execute(this::readAndScheduleNext);
     }
 
-    /** Waits for the first reading. Returns false if it takes longer. */
+    /** Waits for the first poll to finish. Returns false on timeout. */
     boolean awaitFirst(long millis) throws InterruptedException {
         return readOnce.await(millis, TimeUnit.MILLISECONDS);
     }
 
-    /** The seeds as they were last read. */
+    /** Returns the most recently read seeds. */
     ResolvedSeeds seeds() {
         return current;
     }
 
-    /** Reads now, and often from now on, because this member lost the others. */
+    /** Polls immediately and resets the interval, because this member has lost contact with the others. */
     void searchAgain() {
         try {
             thread.execute(() -> {
@@ -163,7 +165,7 @@ final class SeedReader implements AutoCloseable {
         } catch (SeedException e) {
             failed(String.valueOf(e.getMessage()));
         } catch (Throwable e) {
-            // The provider breaks its contract, or some of its classes are missing.
+            // Keep polling even after an unexpected error, such as a bug in the provider or a missing class.
             LOG.debug("seed provider {} failed", provider.type(), e);
             failed("provider " + provider.type() + " failed unexpectedly: " + e);
         }

@@ -18,11 +18,11 @@ import org.jgroups.protocols.pbcast.GMS.GmsHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which messages of JGroups' membership protocol a member may send, by what its connection proved. Nobody may
- * join or leave for another member. A member with a join token may join, leave and acknowledge. It may not name other
- * members, and it coordinates only backends, and only while there is no load balancer. Thread-safe.
+ * Authorizes the messages of JGroups' membership protocol based on the sender's authenticated identity. No member may
+ * join or leave on behalf of another. A member with a join token may join, leave and acknowledge, but may not introduce
+ * other members. It may act as coordinator only for backends, and only while there is no load balancer. Thread-safe.
  *
- * <p>To JGroups a refused message looks like a lost one: the sender repeats it, and it is accepted once the last load
+ * <p>To JGroups, a rejected message looks lost. The sender retransmits it, and it is accepted once the last load
  * balancer is gone.
  */
 final class SenderRules implements NettyTransport.Gate {
@@ -36,9 +36,11 @@ final class SenderRules implements NettyTransport.Gate {
     private volatile @Nullable View view;
 
     /**
-     * @param own role of this member
-     * @param suspected whether a member is suspected now
-     * @param whenConnected gets every connection that opens
+     * Creates the rules.
+     *
+     * @param own the role of this member
+     * @param suspected tests whether a member is currently suspected
+     * @param whenConnected called for every new connection
      */
     SenderRules(Role own, Predicate<Address> suspected, Consumer<RemoteMember> whenConnected) {
         this.own = own;
@@ -96,8 +98,9 @@ final class SenderRules implements NettyTransport.Gate {
     }
 
     /**
-     * Whether a message is acceptable to discovery. A member with a join token may ask for other members, but not name
-     * any, not even itself: its own entry is removed.
+     * Returns whether a message from a member with a join token passes the discovery rules. Such a member is not
+     * trusted to supply addresses, so it may send discovery requests but not responses. The payload of a request, which
+     * describes the sender, is removed.
      */
     private static boolean acceptableToDiscovery(Message message) {
         PingHeader discovery = message.getHeader(DISCOVERY_ID);

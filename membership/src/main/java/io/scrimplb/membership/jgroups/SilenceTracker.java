@@ -9,23 +9,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 
 /**
- * Measures how long other members were silent. Time in which this process was paused does not count: after a long pause
- * everybody seems silent, and nobody is. {@link #received} is thread-safe, {@link #findQuiet} is for one thread.
+ * Measures how long other members have been silent. Time during which this process was paused is not counted, because
+ * it would make all members appear silent. {@link #received} is thread-safe, but {@link #findQuiet} must be called from
+ * a single thread.
  *
- * @param <M> a member
+ * @param <M> the member type
  */
 final class SilenceTracker<M> {
     private static final class Silence {
         private volatile boolean broken = true;
 
-        // Only for the thread of findQuiet.
+        // Accessed only by the thread that calls findQuiet.
         private long nanos;
         private long askedAtNanos;
     }
 
     private static final long NOT_ASKED = -1;
 
-    /** At most this much of the time between two checks counts. */
+    /** Maximum amount of elapsed time that is counted between two checks. */
     private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Map<M, Silence> silences = new ConcurrentHashMap<>();
@@ -39,11 +40,11 @@ final class SilenceTracker<M> {
     }
 
     /**
-     * Finds the members to ask for a heartbeat. Call it twice a second.
+     * Finds the members that need a heartbeat request. Call this twice a second.
      *
-     * @param watched silence begins now for new ones, and is forgotten for others
-     * @param quietMillis how long a member may be silent before it is asked
-     * @return for each of them, how long it has been asked in vain, ms
+     * @param watched the members to track; any others are forgotten
+     * @param quietMillis how long a member may be silent before a heartbeat is requested
+     * @return for each such member, the milliseconds since its first unanswered request
      */
     Map<M, Long> findQuiet(Collection<M> watched, ToLongFunction<M> quietMillis, long nowNanos) {
         long passed = Math.min(nowNanos - checkedNanos, MAX_STEP_NANOS);

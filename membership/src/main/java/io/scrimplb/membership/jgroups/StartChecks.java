@@ -14,7 +14,7 @@ final class StartChecks {
             "a public address needs a cluster-secret (generate one with 'scrimp secret');"
                     + " set it on all members, or bind a loopback or private address (such as a VPN address)";
 
-    /** A faster look-up is not worth a message, ms. */
+    /** A host name lookup that takes at least this long causes a warning. */
     private static final long SLOW_MILLIS = 2_000;
 
     private StartChecks() {}
@@ -43,11 +43,11 @@ final class StartChecks {
     }
 
     /**
-     * Makes JGroups look up the host name of this machine, and returns a warning if that was slow. JGroups does so when
-     * its first class is loaded, for a value that we never use, and has no setting against it. If the name is not in
-     * the hosts file and no name server answers, it takes the system some eleven seconds to give up.
+     * Triggers JGroups' lookup of this machine's host name, and returns a warning if the lookup was slow. JGroups
+     * performs the lookup when its first class is loaded. We never use the result, but the lookup cannot be disabled.
+     * If the name is not in the hosts file and no name server responds, it takes about eleven seconds.
      *
-     * @param first has to run before any other use of JGroups' classes
+     * @param first a task that must run before any other use of JGroups' classes
      */
     static Optional<String> lookUpHostName(Runnable first) {
         long started = System.nanoTime();

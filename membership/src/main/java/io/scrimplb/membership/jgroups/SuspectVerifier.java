@@ -6,7 +6,7 @@ import org.jgroups.Address;
 import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.VERIFY_SUSPECT2;
 
-/** JGroups' last question to a suspected member, with a timer that runs only while there is one. */
+/** JGroups' final liveness check of suspected members, with a timer that runs only while there are suspects. */
 final class SuspectVerifier extends VERIFY_SUSPECT2 {
     private boolean planned;
 
@@ -25,7 +25,7 @@ final class SuspectVerifier extends VERIFY_SUSPECT2 {
         plan();
     }
 
-    /** A suspect has half as long again as the timeout, which is what JGroups' own timer gives on average. */
+    /** Schedules the verdict after 1.5 times the timeout, which matches the average delay of JGroups' own timer. */
     private synchronized void plan() {
         if (running && !planned && !suspects.isEmpty()) {
             var unused = timer.schedule(this::judge, timeout * 3 / 2, TimeUnit.MILLISECONDS, false);
@@ -38,7 +38,7 @@ final class SuspectVerifier extends VERIFY_SUSPECT2 {
             planned = false;
             plan();
         }
-        // On another thread, because a new view may block.
+        // Run on another thread, because installing a new view may block.
         timer.execute(this);
     }
 }

@@ -10,14 +10,16 @@ import org.jgroups.View;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which views of members with join tokens to believe. Such a view may not contain load balancers, or members
- * that this one does not know itself from its own view or an open connection. So nobody can invent members.
- * Thread-safe.
+ * Validates views received from members with join tokens, so that they cannot forge members. Such a view must contain
+ * no load balancers, and only members known from the local view or an open connection. Thread-safe.
  */
 final class ViewRules {
-    /** Members with join tokens in one cluster. Leaves room for members with the secret. One merge may exceed it. */
+    /**
+     * Maximum number of members with join tokens, which leaves room for members with the secret. A single merge may
+     * exceed it.
+     */
     static final int MAX_RESTRICTED = 500;
-    /** How far the id of such a view may be above that of the current one. */
+    /** When a member with a join token sends a view, its view id may be at most this far ahead of the current id. */
     private static final long MAX_RESTRICTED_STEP = 1_000;
 
     /** How far a member with a join token can raise the id of the view in one merge. */
@@ -26,19 +28,24 @@ final class ViewRules {
     private final Function<UUID, @Nullable RemoteMember> peers;
 
     /**
-     * @param peers the member with an id if there is an open connection with it, else null
+     * Creates the rules.
+     *
+     * @param peers looks up a connected member by id, returning null if there is no open connection
      */
     ViewRules(Function<UUID, @Nullable RemoteMember> peers) {
         this.peers = peers;
     }
 
-    /** Whether a member joined with a join token. Also true for a member without an open connection. */
+    /**
+     * Returns whether a member joined with a join token. Also returns true if the member has no open connection,
+     * because its credentials are then unknown.
+     */
     boolean restricted(Address member) {
         RemoteMember peer = peer(member);
         return peer == null || peer.restricted();
     }
 
-    /** Whether this member knows all of the named members itself, and none is a load balancer. */
+    /** Returns whether all given members are backends known from the local view or an open connection. */
     boolean plausible(Address @Nullable [] members, @Nullable View own) {
         if (members == null) {
             return true;
@@ -53,7 +60,7 @@ final class ViewRules {
         return true;
     }
 
-    /** Backends in a view that this member does not know itself. */
+    /** Returns the backends in {@code theirs} that are neither in the local view nor connected. */
     List<Address> unproved(View theirs, @Nullable View own) {
         return theirs.getMembers().stream()
                 .filter(member -> !MemberAddress.isLoadBalancer(member)
@@ -62,19 +69,21 @@ final class ViewRules {
                 .toList();
     }
 
-    /** Whether the id of such a view is plausible. */
+    /** Returns whether a view id from a member with a join token is close enough to the current id. */
     boolean near(long number, @Nullable View own) {
         return own == null || number <= own.getViewId().getId() + MAX_RESTRICTED_STEP;
     }
 
-    /** Whether a member with a join token may give this id to a merged view: see {@link #MAX_MERGE_STEP}. */
+    /** Returns whether a member with a join token may assign this id to a merged view; see {@link #MAX_MERGE_STEP}. */
     boolean withinOneMerge(long number, @Nullable View own) {
         return own == null || number <= own.getViewId().getId() + MAX_MERGE_STEP;
     }
 
     /**
-     * A member's view as it counts in a merge. Ids only grow, so a member with a join token could use up all of them at
-     * once. Its view is not refused, because an honest partition may be far ahead: that takes several merges then.
+     * Returns another member's view for use in a merge. If that member has a join token, the view id is capped.
+     *
+     * <p>View ids can only increase, so without the cap an attacker could block all future views by reporting the
+     * maximum id. An honest partition whose id is far ahead can still merge; it just takes several rounds.
      */
     View withBelievableId(Address member, View theirs, View own) {
         long highest = own.getViewId().getId() + MAX_MERGE_STEP;
@@ -83,7 +92,7 @@ final class ViewRules {
                 : theirs;
     }
 
-    /** Whether one more member may join. Only members with join tokens are limited. */
+    /** Returns whether the member may join. Only the number of members with join tokens is limited here. */
     boolean hasRoom(Address joiner, @Nullable View own) {
         if (own == null || !restricted(joiner)) {
             return true;

@@ -2,12 +2,11 @@
  * The cluster: the JGroups protocol stack, discovery through seeds, failure detection, and the messages between
  * members. Start at {@link io.scrimplb.membership.jgroups.JGroupsMembership}.
  *
- * <p>Our protocols in the stack are subclasses of JGroups' own, with the protocol ids of their parents, so that they
- * use the same headers. They limit what another member can make this one store or believe; their names begin with
- * {@code Bounded}.
+ * <p>The {@code Bounded*} classes extend JGroups' protocols to validate what other members send and to limit the memory
+ * it uses. Each keeps its superclass's protocol id, so the message headers are unchanged.
  *
- * <p>No JGroups thread waits for our code. Views and messages are handed to the thread of {@code MembershipDispatcher}.
- * Seed sources are read on the thread of {@code SeedReader}.
+ * <p>JGroups threads never wait for our code. Views and messages are handled on the thread of {@code
+ * MembershipDispatcher}, and seed sources are read on the thread of {@code SeedReader}.
  */
 @NullMarked
 package io.scrimplb.membership.jgroups;

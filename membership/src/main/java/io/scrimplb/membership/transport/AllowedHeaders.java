@@ -28,7 +28,7 @@ import org.jgroups.protocols.pbcast.STABLE;
  * runs its constructor, EncryptHeader allocates as many bytes as the frame says. Stateless.
  */
 final class AllowedHeaders {
-    /** Most headers of one message. Ours have three. */
+    /** Maximum number of headers per message. Our messages have three. */
     private static final int MAX_HEADERS = 8;
 
     private static final Map<Short, Supplier<? extends Header>> BY_PROTOCOL = new HashMap<>();
@@ -56,7 +56,7 @@ final class AllowedHeaders {
         if (count < 0 || count > MAX_HEADERS) {
             throw new IOException("invalid header count " + count);
         }
-        // JGroups expects a free place at the end.
+        // JGroups expects an empty slot at the end of the array.
         Header[] headers = new Header[count + 1];
         for (int i = 0; i < count; i++) {
             short protocol = in.readShort();
@@ -79,7 +79,10 @@ final class AllowedHeaders {
         return headers;
     }
 
-    /** Refuses a report without a view id, which would stop JGroups' comparison of views. */
+    /**
+     * A merge header that rejects an INFO message without a view id. Such a message would break the JGroups task that
+     * compares views to detect partitions.
+     */
     private static final class CheckedMergeHeader extends MERGE3.MergeHeader {
         @Override
         public Supplier<? extends Header> create() {

@@ -2,7 +2,7 @@ package io.scrimplb.membership.transport;
 
 import java.io.IOException;
 
-/** A frame is malformed. Closes the connection, because the start of the next frame is unknown. */
+/** Thrown for a malformed frame. The connection is then closed, because the start of the next frame is unknown. */
 final class BadFrameException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -10,7 +10,7 @@ final class BadFrameException extends IOException {
         super(message);
     }
 
-    /** Does nothing: strangers cause these exceptions, and stack traces are expensive. */
+    /** Skips the expensive stack trace, because untrusted clients can trigger this exception. */
     @Override
     public Throwable fillInStackTrace() {
         return this;

@@ -22,34 +22,41 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Detects a path that silently drops big packets, a black hole for path MTU discovery (RFC 2923, 2.1). A member can
- * join over such a path with small packets. After its first big message nothing arrives any more, and the others remove
- * it. Java cannot reduce the packet size of a connection, so the operator has to change the MTU. Used by one thread.
+ * Detects a network path that silently drops large packets, known as a path MTU black hole (RFC 2923, 2.1). Used by one
+ * thread.
+ *
+ * <p>A member can join over such a path, because joining needs only small packets. Its first large message then stalls
+ * the connection, and it is removed from the cluster. Java cannot reduce a connection's packet size, so the operator
+ * has to lower the MTU.
  */
 final class BlackHoleDetector {
-    /** Fits into one packet on every path: RFC 8200, 5 guarantees 1,280 bytes including the headers. */
+    /** A payload size that fits in one packet on every path. RFC 8200, 5 guarantees 1,280 bytes including headers. */
     static final int SMALL_BYTES = 1_200;
 
     /**
-     * Retransmission timeouts in a row that count as a fault. They take about 1.5 s; members are suspected after 2.5 s.
+     * Number of consecutive TCP retransmission timeouts after which packets are assumed to be dropped. Three timeouts
+     * take about 1.5 s, so the fault is detected before the member is suspected at 2.5 s.
      */
     private static final int TIMEOUTS = 3;
 
-    /** Addresses that are remembered, so that each is reported once. */
+    /** Maximum number of addresses remembered in order to report each only once. */
     private static final int MAX_REPORTED = 1_000;
 
     private static final int SAFE_MTU = 1_280;
 
-    /** Java's sockets are usually in the first one, even for IPv4. */
+    /** The kernel's socket tables. Java's sockets are usually in the IPv6 table, even for IPv4 connections. */
     private static final List<Path> TABLES = List.of(Path.of("/proc/net/tcp6"), Path.of("/proc/net/tcp"));
 
     /**
-     * Both ends of a connection that recently sent a big message.
+     * A connection that recently sent a large message.
      *
-     * @param readNanos when it last received something, as {@link System#nanoTime()}
+     * @param readNanos the {@link System#nanoTime()} at which it last received data
      */
     record Suspect(InetSocketAddress local, InetSocketAddress remote, long readNanos) {
-        /** Whether its packets get lost although the other side is alive. A host that has gone also leaves a queue behind. */
+        /**
+         * Returns whether large packets seem to be dropped: our data is stuck in the send queue, but the peer's data
+         * still arrives. The second condition rules out a peer that is simply down.
+         */
         boolean losesBigPackets(SendQueue queue, long nowNanos) {
             if (queue.bytes() <= SMALL_BYTES || queue.timeouts() < TIMEOUTS) {
                 return false;
@@ -59,10 +66,10 @@ final class BlackHoleDetector {
     }
 
     /**
-     * The kernel's send queue of a connection, from {@code /proc/net/tcp}. Java has no API for it.
+     * The kernel's send queue for a connection, read from {@code /proc/net/tcp} because Java has no API for it.
      *
-     * @param bytes not acknowledged by the other side
-     * @param timeouts retransmission timeouts in a row
+     * @param bytes the number of unacknowledged bytes
+     * @param timeouts the number of consecutive retransmission timeouts
      */
     record SendQueue(long bytes, int timeouts) {
         /** Columns of the table, counted from 0 after the two addresses. */
@@ -75,22 +82,23 @@ final class BlackHoleDetector {
         /** Prefix of an IPv4-mapped address (RFC 4291, 2.5.5.2), which Java's sockets have for IPv4. */
         private static final String IPV4_MAPPED = "0000000000000000FFFF0000";
 
-        /** The first retransmission timeout of Linux is at least this long. Each further one is twice as long. */
+        /** Linux's minimum initial retransmission timeout, which doubles on each retry. */
         private static final long FIRST_TIMEOUT_NANOS = 200_000_000;
 
         /** Timeouts stop growing at two minutes. */
         private static final int MAX_DOUBLINGS = 9;
 
-        /** The other side has acknowledged nothing for at least this time. */
+        /** Returns a lower bound on the time since the peer last acknowledged data. */
         long leastStuckNanos() {
             return FIRST_TIMEOUT_NANOS * ((1L << Math.min(timeouts, MAX_DOUBLINGS)) - 1);
         }
 
         /**
-         * The queues of those suspects that the table has. It has a line for every connection of the host, so strangers
-         * decide how long it is: no line is kept, and reading ends with the last suspect.
+         * Looks up the send queues of the given connections in the kernel's socket table. The table lists every
+         * connection on the host, so remote clients can make it very large. It is therefore streamed, and reading stops
+         * once all given connections have been found.
          *
-         * @param lines of {@code /proc/net/tcp} or {@code /proc/net/tcp6}
+         * @param lines the lines of {@code /proc/net/tcp} or {@code /proc/net/tcp6}
          */
         static Map<Suspect, SendQueue> find(Stream<String> lines, List<Suspect> suspects) {
             Map<String, Suspect> byEnds = new HashMap<>();
@@ -104,7 +112,7 @@ final class BlackHoleDetector {
             Iterator<String> rest = lines.iterator();
             while (queues.size() < suspects.size() && rest.hasNext()) {
                 String line = rest.next();
-                // "number: local remote columns"
+                // Each line has the form "<number>: <local address> <remote address> <other columns>".
                 int start = line.indexOf(": ") + 2;
                 int end = line.indexOf(' ', line.indexOf(' ', start) + 1);
                 Suspect suspect = end > start ? byEnds.get(line.substring(start, end)) : null;
@@ -122,7 +130,7 @@ final class BlackHoleDetector {
                     Integer.parseInt(fields[TIMEOUTS], HEX));
         }
 
-        /** An address as little-endian kernels print it: the bytes of each 32 bits in reverse order. */
+        /** Formats an address as a little-endian kernel does, with the bytes of each 32-bit word reversed. */
         private static String hex(InetSocketAddress address) {
             byte[] bytes = address.getAddress().getAddress();
             StringBuilder text = new StringBuilder();
@@ -137,14 +145,16 @@ final class BlackHoleDetector {
 
     private final Set<InetAddress> reported = new HashSet<>();
 
-    /** Messages for the operator about these connections, one for each remote address and only once. */
+    /**
+     * Returns operator warnings for the connections that lose large packets. Each remote address is reported only once.
+     */
     List<ClusterProblem> check(List<Suspect> suspects) {
         List<ClusterProblem> messages = new ArrayList<>();
         List<Suspect> unreported = suspects.stream()
                 .filter(suspect -> !reported.contains(suspect.remote().getAddress()))
                 .toList();
         if (unreported.isEmpty()) {
-            // Reading the table takes long on a host with many connections.
+            // Return early, because reading the kernel's socket table is slow on a host with many connections.
             return messages;
         }
         Map<Suspect, SendQueue> queues = sendQueues(unreported);
@@ -169,7 +179,7 @@ final class BlackHoleDetector {
             try (BufferedReader reader = Files.newBufferedReader(table, StandardCharsets.US_ASCII)) {
                 queues.putAll(SendQueue.find(reader.lines(), missing));
             } catch (IOException | UncheckedIOException e) {
-                // Not Linux, or no IPv6.
+                // Skip this table. It does not exist if the system is not Linux or has no IPv6.
             }
         }
         return queues;

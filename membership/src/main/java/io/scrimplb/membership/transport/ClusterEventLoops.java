@@ -8,9 +8,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * Event loops that survive an {@link OutOfMemoryError}. Netty ends the thread of the loop in which one occurs, and the
- * other members then remove this one. Here the loop continues with its next iteration: the kernel reports unhandled
- * events again, and by then there may be memory. JGroups allocates by lengths that a member sends, which no budget can check.
+ * Event loops that survive an {@link OutOfMemoryError}. A peer can cause that error, because JGroups sizes its buffers
+ * from lengths in received messages.
+ *
+ * <p>Netty would terminate the loop's thread, and this member would drop out of the cluster. These loops keep running
+ * instead. The kernel reports any unhandled I/O events again.
  */
 final class ClusterEventLoops extends MultiThreadIoEventLoopGroup {
     ClusterEventLoops(int count, ThreadFactory threads, IoHandlerFactory io) {
@@ -33,7 +35,7 @@ final class ClusterEventLoops extends MultiThreadIoEventLoopGroup {
             try {
                 return super.runIo();
             } catch (OutOfMemoryError e) {
-                // Not logged, because that needs memory too.
+                // Keep the loop running. Do not log the error, because logging needs memory too.
                 return 0;
             }
         }

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /** Binds the cluster port. */
 final class ClusterPort {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterPort.class);
-    /** Connections that wait to be accepted. */
+    /** Size of the kernel's accept queue. */
     private static final int BACKLOG = 128;
 
     private static final int MAX_PORT = 65_535;

@@ -13,11 +13,12 @@ import java.util.function.Consumer;
  * connection, and no member can connect any more. This one stays open and accepts the next connection. See {@link ClusterEventLoops}.
  */
 final class ClusterServerChannel extends NioServerSocketChannel {
-    /** Pause after a failure, ms. Without it, the waiting connections would be reported again at once. */
+    /** How long to stop accepting after a failure. Otherwise the pending connections would cause a busy loop. */
     private static final long PAUSE_MILLIS = 1_000;
 
     ClusterServerChannel() {
-        // Before Netty's own handler, which stops accepting and then needs memory to resume.
+        // Swallow an OutOfMemoryError before Netty's own handler sees it. That handler would stop accepting
+        // connections, and might then lack the memory to resume.
         pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
@@ -29,9 +30,9 @@ final class ClusterServerChannel extends NioServerSocketChannel {
     }
 
     /**
-     * Accepts connections on its own event loop.
+     * Creates a channel that registers accepted connections with its own event loop.
      *
-     * @param prepare adds the first handler to a connection, before the event loop takes it
+     * @param prepare adds the first handler to a connection before it is registered
      */
     ClusterServerChannel(Consumer<Channel> prepare) {
         this();
@@ -39,8 +40,8 @@ final class ClusterServerChannel extends NioServerSocketChannel {
     }
 
     /**
-     * Replaces Netty's acceptor. That one pauses for a second after any failure, and never resumes if there is no
-     * memory for the timer.
+     * Sets up accepted connections in place of Netty's own acceptor. After a failure, Netty's acceptor stops accepting
+     * and sets a timer to resume. If there is no memory for that timer, it never resumes.
      */
     private static final class Acceptance extends ChannelInboundHandlerAdapter {
         private final Consumer<Channel> prepare;
@@ -56,7 +57,7 @@ final class ClusterServerChannel extends NioServerSocketChannel {
                 prepare.accept(connection);
                 context.channel().eventLoop().register(connection).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
             } catch (RuntimeException | Error e) {
-                // Usually out of memory. Without this the client would wait forever.
+                // Setup failed, usually for lack of memory. Close the socket, or the client would wait forever.
                 connection.unsafe().closeForcibly();
             }
         }
@@ -65,7 +66,8 @@ final class ClusterServerChannel extends NioServerSocketChannel {
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             Channel socket = context.channel();
             if (socket.config().isAutoRead()) {
-                // In this order: if there is no memory for the timer, it continues at once.
+                // Pause accepting for a moment. Schedule the resumption first, so that a failure to schedule it cannot
+                // leave the port paused forever.
                 socket.eventLoop()
                         .schedule(() -> socket.config().setAutoRead(true), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
                 socket.config().setAutoRead(false);

@@ -19,7 +19,11 @@ final class ConnectionFactory {
     private final @Nullable Tunnels tunnels;
     private final SendBudget budget = new SendBudget();
 
-    /** @param tunnels null in a cluster without a secret */
+    /**
+     * Creates the detector.
+     *
+     * @param tunnels null if the cluster has no secret
+     */
     ConnectionFactory(
             Connections connections,
             JoinPolicy policy,

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes control frames and messages to one connection. Keeps messages until the connection is open. Everything that is
- * kept or buffered is bounded; JGroups repeats what is dropped. On the event loop, unless a method says otherwise.
+ * Writes control frames and messages to one connection, queueing messages until it is open. All queues and buffers are
+ * bounded, and JGroups retransmits dropped messages. Methods must be called on the event loop unless stated otherwise.
  */
 final class ConnectionWriter {
     /** Limits for messages that wait until the connection is open. */
@@ -19,13 +19,13 @@ final class ConnectionWriter {
 
     private static final int MAX_WAITING_BYTES = 2 * 1024 * 1024;
 
-    /** Heap that Netty takes for a frame that is not sent yet, bytes. Much more than a short frame itself. */
+    /** Netty's heap overhead for an unsent frame, which far exceeds the size of a short frame. */
     static final int FRAME_OVERHEAD_BYTES = 256;
 
     /**
-     * A message that waits until the connection is open.
+     * A message queued until the connection is open.
      *
-     * @param to the only member that may get it; null for whoever answers
+     * @param to the only member that may receive it, or null for any member
      */
     record Waiting(@Nullable UUID to, byte[] message) {}
 
@@ -33,20 +33,22 @@ final class ConnectionWriter {
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private int waitingBytes;
 
-    /** Bytes of messages that wait, or that are written and not sent yet. */
+    /** Total size of the messages that are queued, or written but not yet sent. */
     private final AtomicInteger unsentBytes = new AtomicInteger();
 
     private volatile long bigMessageNanos;
     private volatile long writtenNanos = System.nanoTime();
 
     /**
-     * @param budget shared by all connections
+     * Creates a writer.
+     *
+     * @param budget the send budget shared by all connections
      */
     ConnectionWriter(SendBudget budget) {
         this.budget = budget;
     }
 
-    /** Sends a control frame, even if the other side does not read. If it fails, the channel reports the error. */
+    /** Sends a control frame, even if the channel is not writable. Failures are reported through the pipeline. */
     void send(Channel channel, ControlMessage message) {
         channel.writeAndFlush(frame(channel, message), channel.voidPromise());
     }
@@ -56,7 +58,10 @@ final class ConnectionWriter {
         channel.writeAndFlush(frame(channel, message)).addListener(ChannelFutureListener.CLOSE);
     }
 
-    /** The same for content that is no {@link ControlMessage}. Any thread. */
+    /**
+     * Sends raw content that is not a {@link ControlMessage} as a control frame, and then closes the connection. May be
+     * called on any thread.
+     */
     void sendLast(Channel channel, byte[] content) {
         channel.writeAndFlush(Frames.encode(channel.alloc(), Frames.CONTROL, content, 0, content.length))
                 .addListener(ChannelFutureListener.CLOSE);
@@ -67,7 +72,7 @@ final class ConnectionWriter {
         return Frames.encode(channel.alloc(), Frames.CONTROL, bytes, 0, bytes.length);
     }
 
-    /** Sends a frame. Returns false and drops it if the other side does not read. Any thread. */
+    /** Sends a frame, or drops it and returns false if the peer is not reading. May be called on any thread. */
     boolean send(Channel channel, byte kind, byte[] message, int offset, int length) {
         int bytes = FRAME_OVERHEAD_BYTES + Frames.HEADER_BYTES + length;
         if (!channel.isWritable() || !budget.enter(unsentBytes, bytes)) {
@@ -82,22 +87,25 @@ final class ConnectionWriter {
         return true;
     }
 
-    /** Time of the last frame other than a control frame, by {@link System#nanoTime}. Any thread. */
+    /**
+     * Returns the {@link System#nanoTime} at which a non-control frame was last written. May be called on any thread.
+     */
     long writtenNanos() {
         return writtenNanos;
     }
 
     /**
-     * Time of the last message that needs a big packet, by {@link System#nanoTime}; 0 if there was none. Any thread.
+     * Returns the {@link System#nanoTime} at which a message needing a large packet was last written, or 0 if none was.
+     * May be called on any thread.
      */
     long bigMessageNanos() {
         return bigMessageNanos;
     }
 
     /**
-     * Keeps a message until the connection is open. Returns false and drops it if too many wait.
+     * Queues a message until the connection is open, or drops it and returns false if the queue is full.
      *
-     * @param to the only member that may get it; null for whoever answers
+     * @param to the only member that may receive it, or null for any member
      */
     boolean sendWhenOpen(@Nullable UUID to, byte[] message) {
         if (waiting.size() >= MAX_WAITING
@@ -110,7 +118,7 @@ final class ConnectionWriter {
         return true;
     }
 
-    /** The connection is open: sends the waiting messages that are for this member, in order, and drops the others. */
+    /** Sends the queued messages that the given member may receive, in order, and drops the rest. */
     void sendWaiting(Channel channel, UUID member) {
         releaseWaitingBytes();
         for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
@@ -120,7 +128,7 @@ final class ConnectionWriter {
         }
     }
 
-    /** The newest message that waits; null unless several wait. */
+    /** Returns the newest queued message, or null if fewer than two are queued. */
     @Nullable
     Waiting lastOfSeveral() {
         return waiting.size() > 1 ? waiting.peekLast() : null;

@@ -12,40 +12,45 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All connections of this member: those that are being opened, the open ones, and the addresses that it dials.
- * On the event loop, unless a method says otherwise.
+ * Tracks this member's pending and open connections, and the addresses that it dials. Methods must be called on the
+ * event loop unless stated otherwise.
  */
 final class Connections {
 
-    /** Incoming connections that are not open yet. */
+    /** Maximum number of incoming connections that are still in the handshake. */
     private static final int MAX_NEWCOMERS = 256;
 
-    /** Time from the TCP connection until it is open. */
+    /** Timeout for a new TCP connection to complete the handshake. */
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Bytes of incomplete frames, of all connections. Above it, those with members outside the view are closed. */
+    /**
+     * Limit on the buffered bytes of incomplete frames across all connections. Above it, connections to members outside
+     * the view are closed.
+     */
     private static final long MAX_PARTIAL_BYTES = 8L * 1024 * 1024;
 
-    /** Gets what arrives over open connections. Called on the event loop; must not block. */
+    /** Receives messages and connection events. Methods are called on the event loop and must not block. */
     interface Events {
         /**
-         * @throws IOException if the message is not acceptable; closes the connection
+         * Called for each received message.
+         *
+         * @throws IOException to reject the message and close the connection
          */
         void received(RemoteMember from, byte[] message) throws IOException;
 
-        /** A connection opened; there may be others with the same member. */
+        /** Called when a connection opens. The member may already have other connections. */
         void connected(RemoteMember member);
 
-        /** The last connection with a member broke without a goodbye. {@link #disconnected} follows. */
+        /** Called before {@link #disconnected} if a member's last connection broke without a goodbye message. */
         void lost(RemoteMember member);
 
-        /** The last connection with a member ended, for whatever reason. */
+        /** Called when a member's last connection has ended for any reason. */
         void disconnected(RemoteMember member);
 
-        /** Whether a member is in the view, so that its connections are kept. */
+        /** Returns whether a member is in the view, in which case its connections are kept open. */
         boolean isViewed(RemoteMember member);
 
-        /** The advertised address of a member of the view; null for others. */
+        /** Returns a member's advertised address, or null if it is not in the view. */
         @Nullable
         InetSocketAddress addressInView(UUID member);
     }
@@ -60,34 +65,38 @@ final class Connections {
     private volatile boolean closing;
 
     /**
-     * @param own id of this member
+     * Creates an empty set of connections.
+     *
+     * @param own the id of this member
      */
     Connections(UUID own) {
         this.open = new OpenConnections(own, this::isViewed);
     }
 
-    /** Sets who gets what arrives from now on; null drops it. Any thread. */
+    /** Sets the event listener, or null to discard events. May be called on any thread. */
     void attach(@Nullable Events next) {
         events = next;
     }
 
-    /** From now on, connections that end are not reported. Any thread. */
+    /**
+     * Marks the start of shutdown, after which closed connections are no longer reported. May be called on any thread.
+     */
     void beginToClose() {
         closing = true;
     }
 
-    /** Any thread. */
+    /** Returns whether shutdown has begun. May be called on any thread. */
     boolean closing() {
         return closing;
     }
 
-    /** The connection on which to send to a member; null if there is none. Any thread. */
+    /** Returns the connection for sending to a member, or null if there is none. May be called on any thread. */
     @Nullable
     MemberConnection with(UUID member) {
         return open.with(member);
     }
 
-    /** The newest connection with a member that is open and passes no relay; null if there is none. */
+    /** Returns the newest open, non-relayed connection to a member, or null if there is none. */
     @Nullable
     MemberConnection directWith(UUID member) {
         return open.directWith(member);
@@ -97,14 +106,14 @@ final class Connections {
         return open.all();
     }
 
-    /** The advertised address of a member of the view; null for others. Any thread. */
+    /** Returns a member's advertised address, or null if it is not in the view. May be called on any thread. */
     @Nullable
     InetSocketAddress addressInView(UUID member) {
         Events to = events;
         return to == null ? null : to.addressInView(member);
     }
 
-    /** The open connection to an address, or with a member that advertises it; null if there is none. */
+    /** Returns an open connection to the address or to a member that advertises it, or null if there is none. */
     @Nullable
     MemberConnection at(InetSocketAddress address) {
         MemberConnection dialled = dials.openTo(address);
@@ -119,18 +128,18 @@ final class Connections {
         return dials;
     }
 
-    /** Whether a member is in the view. Any thread. */
+    /** Returns whether a member is in the view. May be called on any thread. */
     boolean isViewed(RemoteMember member) {
         Events to = events;
         return to != null && to.isViewed(member);
     }
 
-    /** This member connects to another one. */
+    /** Registers a new outgoing connection. */
     void dialling(MemberConnection connection) {
         opening.add(connection);
     }
 
-    /** Somebody connected. If there are too many newcomers, one of them is closed. */
+    /** Registers a new incoming connection. If too many are in the handshake, one of them is closed. */
     void accepted(MemberConnection newcomer, InetAddress from) {
         opening.add(newcomer);
         MemberConnection victim = newcomers.enter(newcomer, from);
@@ -162,7 +171,7 @@ final class Connections {
         }
     }
 
-    /** More bytes of incomplete frames are buffered, or fewer if the number is negative. */
+    /** Adjusts the count of buffered bytes of incomplete frames. The argument may be negative. */
     void addPartialBytes(int more) {
         partialBytes += more;
     }
@@ -177,7 +186,7 @@ final class Connections {
         dials.closed(connection);
         Events to = events;
         if (open.remove(connection) && !closing && to != null) {
-            // The end of a relayed connection says nothing about the member: the relay may have gone.
+            // Do not report the member as lost if the connection was relayed, because it may be the relay that failed.
             if (!connection.orderly() && !connection.relayed()) {
                 to.lost(connection.peer());
             }
@@ -196,7 +205,7 @@ final class Connections {
         return all;
     }
 
-    /** Ends the connections that use these addresses of this host, without a goodbye. */
+    /** Aborts the connections that use the given local addresses, without a goodbye message. */
     void abortFrom(Set<InetAddress> local) {
         for (MemberConnection connection : all()) {
             InetAddress address = connection.local();

@@ -14,10 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens TCP connections to other members and accepts their connections. Runs on the event loop. */
 final class Connector {
-    /** Time to connect, ms. */
     private static final int CONNECT_MILLIS = 3_000;
 
-    /** An attempt that took this long has waited at least as long as the longest pause. */
+    /**
+     * A connection attempt that took this long to fail may be retried immediately. The value equals the longest retry
+     * delay, so the attempts are already spaced far enough apart.
+     */
     private static final long WAITED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final EventLoop loop;
@@ -33,8 +35,8 @@ final class Connector {
     }
 
     /**
-     * The connection to an address that is open or being opened. Starts to connect if the pause after the last failure
-     * is over; returns null if it is not.
+     * Returns the open or pending connection to an address, starting a new attempt if necessary. Returns null during
+     * the backoff after a failure.
      */
     @Nullable
     MemberConnection dial(InetSocketAddress address) {
@@ -66,7 +68,8 @@ final class Connector {
                 .connect(address)
                 .addListener(done -> {
                     if (!done.isSuccess()) {
-                        // Without a free socket, this listener runs on another thread.
+                        // Switch to the event loop. Netty calls this listener on another thread if it could not create
+                        // the socket.
                         loop.execute(() -> unreachable(address, dial, connection, done.cause()));
                     }
                 });
@@ -74,8 +77,9 @@ final class Connector {
     }
 
     /**
-     * An attempt that got no answer needs no pause. If more messages came meanwhile, the next one begins at once with
-     * the last of them. So a member notices within two seconds that the network is back, however rarely it sends.
+     * Handles a failed connection attempt. If the attempt took long and more messages were queued meanwhile, connects
+     * again immediately to send the latest message. This way, even a member that rarely sends anything notices within
+     * two seconds that the network has recovered.
      */
     private void unreachable(
             InetSocketAddress address, DialAttempts.Dial dial, MemberConnection failed, Throwable cause) {
@@ -88,7 +92,7 @@ final class Connector {
         }
     }
 
-    /** Takes a new incoming connection, from anybody. */
+    /** Sets up a new, unauthenticated incoming connection. */
     void accepted(Channel channel) {
         MemberConnection connection = factory.direct(null);
         addHandlers(channel, connection);

@@ -26,9 +26,9 @@ import java.util.regex.Pattern;
 final class ControlCodec {
     /** Name of this protocol in ALPN. */
     static final String APPLICATION_PROTOCOL = "scrimp-cluster";
-    /** Largest control frame, bytes. */
+    /** Maximum size of a control frame. */
     static final int MAX_BYTES = 8 * 1024;
-    /** Longest name of a cluster, characters. */
+    /** Maximum length of a cluster name. */
     static final int CLUSTER_CHARS = 256;
 
     private static final int MAX_CHAIN = 2;
@@ -101,7 +101,7 @@ final class ControlCodec {
         return cut.replaceAll("[^\\x20-\\x7e…]", "?");
     }
 
-    /** A refusal as it arrives. A newer member may have reasons that this version does not know. */
+    /** The wire form of a refusal. A newer member may send reasons that this version does not know. */
     private record Refusal(
             String reason, @JsonInclude(NON_DEFAULT) String detail) {
         Refusal {
@@ -117,7 +117,10 @@ final class ControlCodec {
         }
     }
 
-    /** The {@link ProtocolVersions} in a hello. This form must not change, because every version has to read it. */
+    /**
+     * The {@link ProtocolVersions} as sent in a connection's opening message. This JSON format must never change,
+     * because members read it before they have agreed on a version.
+     */
     private record Versions(List<Integer> versions, String stream) {
         static Versions of(ProtocolVersions supported) {
             return new Versions(List.of(supported.least(), supported.greatest()), supported.stream());
@@ -142,7 +145,7 @@ final class ControlCodec {
         }
 
         ControlMessage.Self toSelf() {
-            // Only IP addresses are accepted, because a name would be looked up.
+            // Accept only IP addresses, so that a peer cannot trigger a DNS lookup by sending a host name.
             byte[] ip = NetUtil.createByteArrayFromIpAddressString(address);
             if (!ID.matcher(id).matches()
                     || name.length() > NAME_CHARS

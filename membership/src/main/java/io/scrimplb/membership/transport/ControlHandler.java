@@ -35,10 +35,13 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     private final int generation;
     private boolean begun;
 
-    /** A stranger who asks for a credential; null on other connections, and once it has asked. */
+    /**
+     * The client that wants to enroll. It is set only on an enrollment connection, and only until the enrollment
+     * request arrives.
+     */
     private @Nullable Applicant applicant;
 
-    /** What the other side proved in the handshake; null before it, and in a cluster without a secret. */
+    /** The peer's identity from the TLS handshake. Null before the handshake and in a cluster without a secret. */
     private @Nullable VerifiedMember proof;
 
     ControlHandler(
@@ -140,7 +143,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** A control frame arrived. */
+    /** Handles a control frame. */
     void received(Channel channel, byte[] content) throws IOException {
         if (applicant != null) {
             enroll(channel, applicant, content);
@@ -163,7 +166,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The connection stays a newcomer, under the limits for strangers. */
+    /** Handles an enrollment request. The connection remains subject to the limits for unauthenticated connections. */
     private void enroll(Channel channel, Applicant asking, byte[] request) {
         applicant = null;
         trust.map(TrustMonitor::enrollments).ifPresent(answers -> {
@@ -250,9 +253,10 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Whether a dialled address belongs to this host. The member behind it may still run elsewhere: the port may be
-     * forwarded, even by this load balancer for an application of a member with a join token. A member that does run on
-     * this host also connects from here.
+     * Returns whether the target address of an outgoing connection belongs to this host.
+     *
+     * <p>Such an address must not be taken as the member's real location. A local port may be forwarded to another
+     * machine, for example by this load balancer on behalf of a tenant.
      */
     static boolean isOfThisHost(@Nullable InetAddress dialled) {
         try {
@@ -262,7 +266,10 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Returns the IP address of a member according to another direct connection, or null if there is no such connection. */
+    /**
+     * Returns the remote IP address of an existing direct connection to the member, or null if there is no such
+     * connection.
+     */
     private @Nullable InetAddress knownSource(UUID member) {
         MemberConnection other = connections.directWith(member);
         return other == null ? null : other.peer().remote();

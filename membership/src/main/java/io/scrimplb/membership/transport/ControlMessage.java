@@ -11,17 +11,17 @@ import org.jspecify.annotations.Nullable;
 /** The messages in control frames, with which two members open and close a connection. */
 sealed interface ControlMessage {
     /**
-     * A member as it describes itself.
+     * A member's description of itself.
      *
-     * @param id proved by its certificate if the cluster has a secret
-     * @param address where others connect to it
+     * @param id the member id, which its certificate authenticates if the cluster has a secret
+     * @param address the advertised address
      */
     record Self(UUID id, Role role, String name, InetSocketAddress address) {}
 
     /**
-     * First message of the side that connected.
+     * The first message from the connecting side.
      *
-     * @param versions what its program supports
+     * @param versions the protocol versions that the sender supports
      */
     record Hello(
             @JsonUnwrapped ProtocolVersions versions,
@@ -29,29 +29,29 @@ sealed interface ControlMessage {
             @JsonProperty("member") Self self) implements ControlMessage {}
 
     /**
-     * Answer to a member that is accepted.
+     * The response that accepts a hello.
      *
-     * @param version of the protocol to use from now on
-     * @param certificate DER, for a member that joined with a token: it proves its identity from now on. Null for
-     *     others
+     * @param version the negotiated protocol version
+     * @param certificate a DER certificate with which a member that joined with a token authenticates from now on; null
+     *     for other members
      */
     record Welcome(int version, @JsonProperty("member") Self self, byte @Nullable [] certificate)
             implements ControlMessage {}
 
     /**
-     * Answer to a member that is refused.
+     * The response that rejects a hello.
      *
-     * @param detail depends on the reason, such as the name of this cluster; may be empty
+     * @param detail additional information for the reason, such as the cluster name; may be empty
      */
     record Refused(RefusalReason reason, String detail) implements ControlMessage {}
 
     /**
-     * The sender has new certificates for the key of the handshake.
+     * Delivers renewed certificates for the key that the sender used in the handshake.
      *
-     * @param chain in DER, its own first
+     * @param chain the DER certificates, leaf first
      */
     record Certificates(List<byte[]> chain) implements ControlMessage {}
 
-    /** The sender closes the connection on purpose; it did not crash. */
+    /** Signals that the sender is closing the connection deliberately and has not crashed. */
     record Goodbye() implements ControlMessage {}
 }

@@ -11,25 +11,27 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses that this member connects to: when to try each again, and the result of the last attempt. On the event
- * loop, unless a method says otherwise.
+ * Tracks the retry time and last result for each address that this member connects to. Methods must be called on the
+ * event loop unless stated otherwise.
  */
 final class DialAttempts {
-    /** Addresses that are remembered. */
+    /** Maximum number of tracked addresses. */
     private static final int MAX_ADDRESSES = 4_096;
 
     private final Map<InetSocketAddress, Dial> dials = new HashMap<>();
     private final Map<InetSocketAddress, DialResult> results = new ConcurrentHashMap<>();
     private final Map<InetSocketAddress, UUID> members = new ConcurrentHashMap<>();
 
-    /** The attempts to connect to one address, with a pause after each failure. Times are those of {@link System#nanoTime}. */
+    /**
+     * The connection attempts to one address, with backoff after failures. Times are {@link System#nanoTime} values.
+     */
     static final class Dial {
         private static final Backoff RETRY = Backoff.ofMillis(100, 1_000);
 
-        /** An address that was not asked for in this time is forgotten. */
+        /** An address is forgotten after it has been unused for this long. */
         private static final long FORGOTTEN_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-        /** The current attempt, or the open connection that came of it. */
+        /** The pending or open connection, if any. */
         @Nullable
         MemberConnection connection;
 
@@ -42,7 +44,7 @@ final class DialAttempts {
             usedNanos = now;
         }
 
-        /** Whether the pause after the last failure is over. */
+        /** Returns whether the backoff after the last failure has elapsed. */
         boolean due(long now) {
             usedNanos = now;
             return now - notBeforeNanos >= 0;
@@ -53,9 +55,9 @@ final class DialAttempts {
         }
 
         /**
-         * The connection is closed.
+         * Records that the connection has closed.
          *
-         * @param failed whether it never was open
+         * @param failed whether it closed without ever having opened
          */
         void ended(boolean failed, long now) {
             connection = null;
@@ -70,18 +72,21 @@ final class DialAttempts {
         }
     }
 
-    /** Result of the last attempt to reach an address. Any thread. */
+    /** Returns the result of the last connection attempt to an address. May be called on any thread. */
     DialResult result(InetSocketAddress address) {
         return results.getOrDefault(address, DialResult.UNKNOWN);
     }
 
-    /** The member that answered at an address last; null if none has. Any thread. */
+    /** Returns the member last seen at an address, or null if there was none. May be called on any thread. */
     @Nullable
     UUID memberAt(InetSocketAddress address) {
         return members.get(address);
     }
 
-    /** The attempts to reach an address; null if too many addresses are remembered already. */
+    /**
+     * Returns the entry for an address, creating it if necessary. Returns null if too many addresses are already
+     * tracked.
+     */
     @Nullable
     Dial to(InetSocketAddress address) {
         return dials.size() >= MAX_ADDRESSES && !dials.containsKey(address)
@@ -89,14 +94,17 @@ final class DialAttempts {
                 : dials.computeIfAbsent(address, a -> new Dial(System.nanoTime()));
     }
 
-    /** The open connection that was made to an address; null if there is none. */
+    /** Returns the open outgoing connection to an address, or null if there is none. */
     @Nullable
     MemberConnection openTo(InetSocketAddress address) {
         Dial dial = dials.get(address);
         return dial != null && dial.connection != null && dial.connection.open() ? dial.connection : null;
     }
 
-    /** Whether the last attempt to reach an address failed, or the present one began before a time and TCP is not connected. */
+    /**
+     * Returns whether connecting to an address is failing. This is true if the last attempt failed. It is also true if
+     * the current attempt started before {@code beforeNanos} and still has no TCP connection.
+     */
     boolean failing(InetSocketAddress address, long beforeNanos) {
         Dial dial = dials.get(address);
         if (dial == null) {
@@ -107,9 +115,10 @@ final class DialAttempts {
                 || (attempt != null && attempt.connecting() && attempt.createdNanos() - beforeNanos < 0);
     }
 
-    /** TCP is connected; the other side has not answered yet. */
+    /** Records that the TCP connection is established but the peer has not responded yet. */
     void connected(InetSocketAddress address) {
-        // The result of an earlier attempt says more, as long as this one has none.
+        // Record CONNECTED only if there is no earlier result. Until this handshake finishes, a result such as "wrong
+        // secret" tells the operator more.
         results.putIfAbsent(address, DialResult.of(DialResult.Outcome.CONNECTED));
     }
 
@@ -132,7 +141,7 @@ final class DialAttempts {
         }
     }
 
-    /** Forgets addresses that were not asked for in a while. */
+    /** Removes the addresses that have not been used recently. */
     void sweep(long now) {
         for (Iterator<Map.Entry<InetSocketAddress, Dial>> it = dials.entrySet().iterator(); it.hasNext(); ) {
             Map.Entry<InetSocketAddress, Dial> entry = it.next();

@@ -9,7 +9,10 @@ import java.net.ConnectException;
  * @param detail depends on the outcome, such as the name of the other cluster; may be empty
  */
 public record DialResult(Outcome outcome, String detail) {
-    /** Ordered by how much they say. For a name with several addresses, the last one counts. */
+    /**
+     * The possible outcomes, from least to most informative. For a host name with several addresses, the most
+     * informative outcome is used.
+     */
     public enum Outcome {
         /** Not tried yet, or no result yet. */
         UNKNOWN,
@@ -21,17 +24,17 @@ public record DialResult(Outcome outcome, String detail) {
         NO_ANSWER,
         /** The address is this process. */
         ITSELF,
-        /** Something answers that does not speak the cluster's protocol. */
+        /** The peer does not speak the cluster protocol. */
         NOT_A_MEMBER,
-        /** A member of a cluster with another name; the detail is that name. */
+        /** The peer belongs to a cluster with a different name, which is given in the detail. */
         OTHER_CLUSTER,
-        /** A member that supports other versions; the detail names them. */
+        /** The peer supports only incompatible protocol versions, which are given in the detail. */
         OTHER_VERSION,
-        /** The member there has a secret, this one has none. */
+        /** The peer has a secret, but this member does not. */
         SECRET_WANTED,
-        /** The member there has no secret, this one has one. */
+        /** This member has a secret, but the peer does not. */
         NO_SECRET,
-        /** The member there has another secret. */
+        /** The peer has a different secret. */
         OTHER_SECRET,
         /** The join token of this member has expired. */
         TOKEN_EXPIRED,
@@ -39,10 +42,13 @@ public record DialResult(Outcome outcome, String detail) {
         REVOKED,
         /** The certificate of this member does not allow its role. */
         NOT_GRANTED,
-        /** A member of this cluster. */
+        /** The peer is a member of this cluster. */
         MEMBER;
 
-        /** Whether there is a cluster that this member should join and cannot. Founding another one would split it. */
+        /**
+         * Returns whether this outcome indicates an existing cluster that this member cannot join. Creating a second
+         * cluster would cause a split.
+         */
         public boolean forbidsFounding() {
             return switch (this) {
                 case OTHER_VERSION, SECRET_WANTED, NO_SECRET, OTHER_SECRET, TOKEN_EXPIRED, REVOKED, NOT_GRANTED -> true;
@@ -50,7 +56,10 @@ public record DialResult(Outcome outcome, String detail) {
             };
         }
 
-        /** Whether a member of a cluster with this name could be there. One that is overloaded may look like no member. */
+        /**
+         * Returns whether a member of this cluster could be at the address. An overloaded member may look like a
+         * non-member.
+         */
         public boolean mayBeAMember() {
             return switch (this) {
                 case CONNECTION_REFUSED, ITSELF, OTHER_CLUSTER -> false;
@@ -65,7 +74,7 @@ public record DialResult(Outcome outcome, String detail) {
         return new DialResult(outcome, "");
     }
 
-    /** TCP could not connect. */
+    /** Returns the result for a failed TCP connection. */
     static DialResult unreachable(Throwable cause) {
         boolean refused = cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException);
         return of(refused ? Outcome.CONNECTION_REFUSED : Outcome.NO_ANSWER);

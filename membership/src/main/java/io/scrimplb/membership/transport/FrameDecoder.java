@@ -68,7 +68,10 @@ final class FrameDecoder extends ByteToMessageDecoder {
         }
     }
 
-    /** A relayed connection carries no others, so nothing passes more than one relay. */
+    /**
+     * Returns the highest frame kind that is currently allowed. Relayed connections cannot carry relay frames, so data
+     * passes through at most one relay.
+     */
     private byte highestKind() {
         if (!connection.open()) {
             return Frames.CONTROL;
@@ -82,7 +85,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
         setPartialBytes(0);
     }
 
-    /** Largest frame that is accepted now, bytes without the length field. */
+    /** Returns the current maximum frame size, excluding the length field. */
     private int maxFrameBytes() {
         if (!connection.open()) {
             return ControlCodec.MAX_BYTES;

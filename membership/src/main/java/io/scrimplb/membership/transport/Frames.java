@@ -11,7 +11,10 @@ final class Frames {
     /** Maximum size of a message. A merged view of 1,000 members takes 180,000 bytes. */
     static final int MAX_MESSAGE_BYTES = 256 * 1024;
 
-    /** The limit for a member with a join token that is not in the view yet, and only needs to send a join request. */
+    /**
+     * Maximum message size for a member that uses a join token and is not in the view yet. Such a member only needs to
+     * send a join request.
+     */
     static final int MAX_NEWCOMER_BYTES = 16 * 1024;
 
     static final byte CONTROL = 1;
@@ -22,7 +25,10 @@ final class Frames {
 
     static final byte PONG = 4;
 
-    /** A {@link RelayFrame} that the receiver should forward, and one that the sender has forwarded. */
+    /**
+     * The two kinds of {@link RelayFrame}. {@code TO_RELAY} asks the receiver to forward the frame. {@code FROM_RELAY}
+     * marks a frame that the sender has forwarded.
+     */
     static final byte TO_RELAY = 5;
 
     static final byte FROM_RELAY = 6;

@@ -10,18 +10,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the incoming connections that are not open yet. If there are too many, one is closed for the newest: from the
- * source with the most of them, the oldest one that has made the least progress. So a flood displaces only itself.
- * Whoever opens a connection faster than the flood can replace all of them gets in, and one source cannot lock out the
- * others.
+ * Limits the number of incoming connections that are still in the handshake. At the limit, each new connection evicts a
+ * pending one. The victim comes from the source with the most pending connections. It is that source's least advanced
+ * connection, or the oldest in a tie.
  *
- * <p>This is the idea of OpenSSH's MaxStartups, sshd_config(5), except that the victim is chosen by source and progress
- * instead of at random. Not thread-safe.
+ * <p>A flood therefore evicts only its own connections, and one source cannot lock out the others. A client gets
+ * through if it completes its handshake before the flood has replaced all pending connections.
  *
- * @param <C> a connection
+ * <p>This resembles OpenSSH's MaxStartups (sshd_config(5)), which chooses the victim at random instead. Not
+ * thread-safe.
+ *
+ * @param <C> the connection type
  */
 final class HandshakeLimit<C> {
-    /** How far a connection has come. */
+    /** The handshake progress of a connection. */
     enum Stage {
         /** Nothing has arrived. */
         SILENT,
@@ -34,7 +36,7 @@ final class HandshakeLimit<C> {
     private record Source(Object prefix) {}
 
     private static final int IPV4_BYTES = 4;
-    /** Bytes of an IPv6 address that one customer usually gets (RFC 6177, 2). */
+    /** Length of the IPv6 prefix that is usually assigned to one customer (RFC 6177, 2). */
     private static final int IPV6_PREFIX_BYTES = 8;
 
     private final int limit;
@@ -42,13 +44,15 @@ final class HandshakeLimit<C> {
     private final Map<Source, EnumMap<Stage, Deque<C>>> waiting = new HashMap<>();
 
     /**
-     * @param limit connections that are not open yet
+     * Creates a limiter.
+     *
+     * @param limit the maximum number of connections in the handshake
      */
     HandshakeLimit(int limit) {
         this.limit = limit;
     }
 
-    /** Adds a connection. Returns the one that has to be closed for it, or null. */
+    /** Adds a connection. Returns the evicted connection, which the caller must close, or null. */
     @Nullable
     C enter(C newcomer, InetAddress from) {
         C victim = sources.size() >= limit ? victim() : null;
@@ -76,7 +80,7 @@ final class HandshakeLimit<C> {
         }
     }
 
-    /** Removes a connection that is open or closed. */
+    /** Removes a connection that has completed its handshake or has been closed. */
     void leave(C newcomer) {
         Source source = sources.remove(newcomer);
         EnumMap<Stage, Deque<C>> stages = source == null ? null : waiting.get(source);

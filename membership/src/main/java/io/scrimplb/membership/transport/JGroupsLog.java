@@ -7,9 +7,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends JGroups' log to SLF4J at lower levels. What JGroups logs as a warning or error is normal in a network, such as
- * a closed connection or a late response, and comes in large numbers. Our own classes log each change of state once;
- * JGroups' warnings appear at DEBUG under its own logger names.
+ * Forwards JGroups' log messages to SLF4J at reduced levels. Its warnings appear at DEBUG, under its own logger names.
+ *
+ * <p>JGroups logs many warnings and errors for routine events, such as a closed connection or a late response. Our own
+ * classes log the state changes that matter.
  */
 final class JGroupsLog implements Log {
     private final Logger logger;
@@ -171,7 +172,7 @@ final class JGroupsLog implements Log {
 
     @Override
     public void setLevel(String level) {
-        // SLF4J's configuration decides.
+        // Ignored, because the level comes from the SLF4J configuration.
     }
 
     @Override

@@ -7,14 +7,18 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Introduces this member to others, and decides which of them it accepts and what it believes of them. Immutable. */
+/**
+ * Creates this member's handshake messages, and decides which peers to accept and with which permissions. Immutable.
+ */
 final class JoinPolicy {
-    /** Tolerated clock difference when a token expires. */
+    /** Clock skew that is tolerated when checking token expiry. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(30);
 
     /**
-     * @param refusal null if the member is accepted
-     * @param grant what an accepted member may be and offer
+     * The decision to accept or refuse a peer.
+     *
+     * @param refusal the reason for refusing, or null if the peer is accepted
+     * @param grant the permissions of an accepted peer
      */
     record Decision(@Nullable RefusalReason refusal, String detail, Grant grant) {
         static Decision refuse(RefusalReason refusal, String detail) {
@@ -28,9 +32,11 @@ final class JoinPolicy {
     private final Clock clock;
 
     /**
-     * @param cluster name of this cluster
-     * @param versions what this program supports
-     * @param self this member
+     * Creates the policy.
+     *
+     * @param cluster the cluster name
+     * @param versions the protocol versions that this program supports
+     * @param self the local member
      */
     JoinPolicy(String cluster, ProtocolVersions versions, ControlMessage.Self self, Clock clock) {
         this.cluster = cluster;
@@ -39,15 +45,15 @@ final class JoinPolicy {
         this.clock = clock;
     }
 
-    /** First message to a member that this one connected to. */
+    /** Returns the first message to send on an outgoing connection. */
     ControlMessage hello() {
         return new ControlMessage.Hello(versions, cluster, self);
     }
 
     /**
-     * Answer to a member that is accepted.
+     * Returns the response for an accepted peer.
      *
-     * @param theirs what its program supports
+     * @param theirs the protocol versions that the peer supports
      * @param certificate see {@link ControlMessage.Welcome}
      */
     ControlMessage.Welcome welcome(ProtocolVersions theirs, byte @Nullable [] certificate) {
@@ -55,9 +61,9 @@ final class JoinPolicy {
     }
 
     /**
-     * Decides about a member that connects.
+     * Decides whether to accept the peer of an incoming connection.
      *
-     * @param proof what it proved in the TLS handshake; null in a cluster without a secret
+     * @param proof the peer's identity from the TLS handshake; null in a cluster without a secret
      */
     Decision decide(ControlMessage.Hello hello, @Nullable VerifiedMember proof) {
         if (!versions.compatibleWith(hello.versions())) {
@@ -69,7 +75,7 @@ final class JoinPolicy {
         return decide(hello.self(), proof);
     }
 
-    /** Decides about a member that this one connected to. It has accepted this one, so the cluster is the same. */
+    /** Decides whether to accept the peer of an outgoing connection. The peer has already checked the cluster name. */
     Decision decide(ControlMessage.Welcome welcome, @Nullable VerifiedMember proof) {
         if (welcome.version() < versions.least() || welcome.version() > versions.greatest()) {
             return Decision.refuse(RefusalReason.OTHER_VERSION, "version " + welcome.version());
@@ -97,7 +103,8 @@ final class JoinPolicy {
         Instant now = clock.instant();
         if (grant.joinsUntil().isPresent()
                 && now.isAfter(grant.joinsUntil().get().plus(CLOCK_TOLERANCE))) {
-            // Without the time here: each attempt would have another text, and be logged again.
+            // Leave the current time out of the refusal text. A refusal is logged whenever its text changes, so every
+            // retry would be logged.
             return Decision.refuse(
                     RefusalReason.TOKEN_EXPIRED,
                     "since " + grant.joinsUntil().get() + ", according to the other member's clock");

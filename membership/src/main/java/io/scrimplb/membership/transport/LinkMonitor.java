@@ -22,19 +22,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds broken links and goes around them before JGroups suspects anybody. On the event loop, unless a method says
- * otherwise.
+ * Detects broken links and routes around them before JGroups suspects a member. Methods must be called on the event
+ * loop unless stated otherwise.
  *
  * <ol>
- *   <li>A connection that was written to and stays quiet gets a ping. Heartbeats keep a working one from being quiet.
- *   <li>If no answer comes, or no connection can be made, other members are asked whether they reach the member. This
- *       is the indirect probe of SWIM (Das, Gupta and Motivala, 2002).
- *   <li>If the member answers a probe, a connection through that {@link Relays relay} is opened.
- *   <li>The direct way is dialled again and again. When it works, the relayed connection is closed.
+ * <li>A connection that receives nothing after a write is pinged. Heartbeats keep a working connection from going
+ * quiet.
+ * <li>If the ping is unanswered or no connection can be made, other members are asked whether they can reach the
+ * member. This is the indirect probe of SWIM (Das, Gupta and Motivala, 2002).
+ * <li>If the member answers a probe, a connection is opened through that {@link Relays relay}.
+ * <li>The direct connection is retried continually. Once it works, the relayed connection is closed.
  * </ol>
  *
- * <p>A connection whose ping gets no answer is closed. TCP would repeat its packets more and more rarely, and notice
- * only after many seconds that the network is back.
+ * <p>A connection with an unanswered ping is closed, because TCP's retransmission backoff would take many seconds to
+ * notice that the network has recovered.
  */
 final class LinkMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(LinkMonitor.class);
@@ -42,25 +43,37 @@ final class LinkMonitor {
     /** The interval at which {@link #check} must be called. An idle network has no other timer. */
     static final long CHECK_MILLIS = 500;
 
-    /** Time between two checks while a search is new, ms. A direct answer has that long to come first. */
+    /**
+     * Interval between checks at the start of a search for a relay. The short delay also lets a direct response from
+     * the member arrive before a relay is used.
+     */
     private static final long SOON_MILLIS = 50;
 
-    /** At most this much of the time between two checks counts, because this process may have been paused. */
+    /**
+     * The most time that one check adds to a connection's wait for a response. Without this cap, a pause of this
+     * process would make all peers look unresponsive.
+     */
     private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(600);
 
-    /** Time for TCP to connect before relays are asked. */
+    /** How long to wait for a direct TCP connection before probing relays. */
     private static final long CONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
-    /** Time between two rounds of probes while a search is new. */
+    /** Interval between probe rounds at the start of a search. */
     private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
-    /** Time between later rounds, and for a relayed handshake before another relay is tried too. */
+    /**
+     * Interval between later probe rounds. It is also how long a relayed handshake may take before another relay is
+     * tried.
+     */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A search is new for this time. It ends if nothing was sent to its member for this time. */
+    /**
+     * Duration of the initial phase of a relay search, during which relays are probed more often. This is also the idle
+     * timeout: a search ends if nothing is sent to the unreachable member for this long.
+     */
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** Members that are asked in one round, and rounds until others are asked. */
+    /** Number of relays probed per round. Different relays are chosen every {@code ROUNDS} rounds. */
     private static final int RELAYS_ASKED = 3;
 
     private static final int ROUNDS = 4;
@@ -69,15 +82,23 @@ final class LinkMonitor {
     private static final long BROKEN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * A member with which there never was a direct connection gets so long before that is reported. If it is behind NAT, only it can make one. It may pause for a
-     * second before it dials again, and the first TLS handshakes of a process that has just started can take several more.
+     * Grace period before a broken link is reported for a member that has never had a direct connection. A member
+     * behind NAT cannot be dialled, so it has to open the connection. That can take a while: the member may wait a
+     * second before retrying, and the first TLS handshakes of a new process can take several seconds.
      */
     private static final long NEVER_LINKED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Silence after which a member is asked for a heartbeat, ms. The load balancers depend on each other for every change. */
+    /**
+     * Idle time between two load balancers after which a heartbeat is requested. It is short because they depend on
+     * each other for every change.
+     */
     private static final long QUIET_LOAD_BALANCERS_MILLIS = 1_000;
 
-    /** The same to or from a backend. A load balancer avoids its endpoints as soon as requests fail or stall, and needs no heartbeat for that. */
+    /**
+     * Idle time on a backend's connection after which a heartbeat is requested. This is longer than the idle time
+     * between two load balancers. Detecting a dead backend is less urgent, because load balancers already avoid its
+     * endpoints as soon as client requests fail or stall.
+     */
     private static final long QUIET_BACKEND_MILLIS = 3_000;
 
     /** The search for a relay to one member. */
@@ -107,7 +128,7 @@ final class LinkMonitor {
     private final Relays relays;
     private final Map<UUID, Search> searches = new HashMap<>();
 
-    /** The connected members with which there is or was a direct connection. */
+    /** The connected members that have, or once had, a direct connection. */
     private final Set<UUID> linked = new HashSet<>();
 
     private long checkedNanos = System.nanoTime();
@@ -125,7 +146,7 @@ final class LinkMonitor {
         relays.onReached(this::reached);
     }
 
-    /** See {@link MemberNetwork#setHeartbeats}. Any thread. */
+    /** See {@link MemberNetwork#setHeartbeats}. May be called on any thread. */
     void setHeartbeats(long intervalMillis, long timeoutMillis) {
         quietNanos = TimeUnit.MILLISECONDS.toNanos(intervalMillis * 3 / 2);
         timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
@@ -142,19 +163,25 @@ final class LinkMonitor {
                 : QUIET_BACKEND_MILLIS;
     }
 
-    /** Silence after which a connection gets a ping. A member of the view is asked for a heartbeat one check earlier. */
+    /**
+     * Returns the idle time after which a connection is pinged. If the peer is in the cluster view, it first gets a
+     * heartbeat request, and the ping follows one check interval later.
+     */
     private long pingAfterNanos(MemberConnection connection) {
         return !connections.isViewed(connection.peer())
                 ? quietNanos
                 : TimeUnit.MILLISECONDS.toNanos(quietMillis(connection.peer().id()) + CHECK_MILLIS);
     }
 
-    /** Members of the view that this one reaches only through a relay. Any thread. */
+    /** Returns the members of the view that are reachable only through a relay. May be called on any thread. */
     List<BrokenLink> brokenLinks() {
         return broken;
     }
 
-    /** A message is for a member with which there is no connection. Its address is being dialled. */
+    /**
+     * Starts or extends the search for a relay to a member. Called when a message is waiting for that member and a
+     * direct connection is still being attempted.
+     */
     void unconnected(UUID member, InetSocketAddress address) {
         long now = System.nanoTime();
         Search search = search(member, now);
@@ -166,7 +193,7 @@ final class LinkMonitor {
         }
     }
 
-    /** Call it twice a second. */
+    /** Checks all links and advances the relay searches. Must be called twice a second. */
     void check() {
         long now = System.nanoTime();
         long step = Math.min(now - checkedNanos, MAX_STEP_NANOS);
@@ -243,14 +270,17 @@ final class LinkMonitor {
         }
     }
 
-    /** What arrives through a relay may be old, so only an answer counts there. */
+    /**
+     * Returns whether a connection is unresponsive. On a direct connection, any data since the last ping is a sign of
+     * life. A relayed connection must answer the ping itself, because the relay could be delivering old data.
+     */
     private boolean isSilent(MemberConnection connection) {
         return connection.relayed()
                 ? connection.liveness().waitedNanos() > quietNanos
                 : connection.liveness().silentSincePing();
     }
 
-    /** Begins or prolongs a search. Null between two backends. */
+    /** Starts or extends the search for a relay to a member. Returns null if both ends are backends. */
     private @Nullable Search search(UUID member, long now) {
         if (own != Role.LOAD_BALANCER && !MemberAddress.isLoadBalancer(member)) {
             return null;
@@ -282,7 +312,7 @@ final class LinkMonitor {
         }
         List<Relays.Route> routes = new ArrayList<>(search.routes.values());
         search.routes.clear();
-        // At random, so that a relay that answers first and then passes nothing on is not chosen every time.
+        // Shuffle, so that a relay that responds quickly but forwards nothing is not chosen every time.
         Collections.shuffle(routes);
         routes.sort(Comparator.comparing(route -> route.relay().restricted()));
         for (Relays.Route route : routes) {
@@ -296,7 +326,10 @@ final class LinkMonitor {
         search.nextNanos = now + (search.isNew(now) ? PROBE_NANOS : RETRY_NANOS);
     }
 
-    /** Load balancers, which are connected with everybody. Backends too if there is none, or after the first round. */
+    /**
+     * Returns the relays to probe. Load balancers are preferred because they are connected to all members. Backends are
+     * added after the first round, or if there is no load balancer.
+     */
     private List<RemoteMember> candidates(UUID member, Search search) {
         List<RemoteMember> loadBalancers = new ArrayList<>();
         List<RemoteMember> backends = new ArrayList<>();
@@ -315,7 +348,9 @@ final class LinkMonitor {
         return asked;
     }
 
-    /** The same ones for some rounds, because a relay may have to connect first. */
+    /**
+     * Selects a few relays. The selection stays the same for several rounds, because a relay may need time to connect.
+     */
     private static List<RemoteMember> some(List<RemoteMember> all, Search search) {
         Collections.rotate(all, search.firstRelay + search.rounds / ROUNDS * RELAYS_ASKED);
         return new ArrayList<>(all.subList(0, Math.min(RELAYS_ASKED, all.size())));

@@ -1,8 +1,9 @@
 package io.scrimplb.membership.transport;
 
 /**
- * When a connection last received something, and whether the other side answers pings. One ping is under way at a time, so a relay cannot collect
- * answers and deliver them after the other side has died. Times are those of {@link System#nanoTime}. Not thread-safe.
+ * Tracks when a connection last received data and whether the peer answers pings. Only one ping is outstanding at a
+ * time, so a relay cannot stockpile responses and deliver them after the peer has died. Times are {@link
+ * System#nanoTime} values. Not thread-safe.
  */
 final class Liveness {
     private long readNanos = System.nanoTime();
@@ -12,22 +13,22 @@ final class Liveness {
     private long waitedNanos;
     private long answeredNanos;
 
-    /** When something was last read. */
+    /** Returns when data was last received. */
     long readNanos() {
         return readNanos;
     }
 
-    /** When the frame that is incomplete now began; 0 if there is none. */
+    /** Returns when the current incomplete frame began, or 0 if there is none. */
     long partialFrameNanos() {
         return partialFrameNanos;
     }
 
-    /** Something arrived. */
+    /** Records that data was received. */
     void read() {
         readNanos = System.nanoTime();
     }
 
-    /** A frame is incomplete. Further bytes of the same frame do not extend its time. */
+    /** Records an incomplete frame. Later bytes of the same frame do not reset its start time. */
     void readPartOfFrame() {
         if (partialFrameNanos == 0) {
             partialFrameNanos = readNanos;
@@ -38,7 +39,7 @@ final class Liveness {
         partialFrameNanos = 0;
     }
 
-    /** Begins to wait for an answer. Returns false if it waits already. */
+    /** Records that a ping is being sent. Returns false if one is already outstanding. */
     boolean beginPing(long now) {
         if (waiting) {
             return false;
@@ -48,26 +49,26 @@ final class Liveness {
         return true;
     }
 
-    /** The other side has answered a ping, or has finished the handshake. */
+    /** Records that the peer has answered a ping or completed the handshake. */
     void answered(long now) {
         waiting = false;
         waitedNanos = 0;
         answeredNanos = now;
     }
 
-    /** Counts time in which this process ran and could have read an answer. */
+    /** Adds elapsed time during which this process was running and could have received a response. */
     void passed(long nanos) {
         if (waiting) {
             waitedNanos += nanos;
         }
     }
 
-    /** How long the ping that is under way has had no answer; 0 if there is none. */
+    /** Returns how long the outstanding ping has been unanswered, or 0 if there is none. */
     long waitedNanos() {
         return waitedNanos;
     }
 
-    /** Whether a ping is under way, and nothing has arrived since it was sent. */
+    /** Returns whether a ping is outstanding and no data has arrived since it was sent. */
     boolean silentSincePing() {
         return waiting && sentNanos - readNanos > 0;
     }

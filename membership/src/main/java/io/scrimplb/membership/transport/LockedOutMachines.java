@@ -6,19 +6,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Remembers the machines that were refused although they have proved a credential. Strangers never get in here. Thread-safe. */
+/**
+ * Tracks machines that authenticated with a credential but were refused. Unauthenticated clients are never recorded.
+ * Thread-safe.
+ */
 final class LockedOutMachines {
-    /** A machine that has not tried for so long has given up. */
+    /** A machine is forgotten if it makes no attempt for this long. */
     static final long REMEMBERED_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     static final int MAX_MACHINES = 30;
 
-    /** Whoever has a token can try from many addresses. */
+    /**
+     * Maximum number of entries per credential, so that one token holder cannot fill the list by connecting from many
+     * addresses.
+     */
     static final int MAX_OF_ONE_CREDENTIAL = 3;
 
     private record Attempt(TrustPort.LockedOut machine, long nanos) {}
 
-    /** By credential and address. */
+    /** The latest attempts, keyed by credential and address. */
     private final Map<String, Attempt> attempts = new LinkedHashMap<>();
 
     synchronized void refused(TrustPort.LockedOut machine, long nowNanos) {
@@ -26,7 +32,8 @@ final class LockedOutMachines {
         List<TrustPort.LockedOut> known = list(nowNanos);
         Attempt before = attempts.get(key);
         if (before != null) {
-            // It keeps its first name, or it could cause an alert with each attempt.
+            // Keep the name from the machine's first attempt. The name is self-reported, so the machine could otherwise
+            // trigger a new alert each time by changing it.
             attempts.put(key, new Attempt(before.machine(), nowNanos));
         } else if (known.size() < MAX_MACHINES
                 && known.stream()
@@ -39,7 +46,7 @@ final class LockedOutMachines {
         }
     }
 
-    /** A machine got in, so it has a new credential if it was among them. */
+    /** Removes a machine from the list once it has connected successfully, for example with a new token. */
     synchronized void accepted(String name, String address) {
         attempts.values()
                 .removeIf(one -> one.machine().name().equals(name)

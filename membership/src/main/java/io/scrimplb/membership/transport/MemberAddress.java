@@ -15,15 +15,15 @@ import org.jgroups.Address;
 import org.jgroups.util.ExtendedUUID;
 
 /**
- * Stores a member in its JGroups address, so that role, name and network address are known wherever the JGroups address
- * is. It is sent in views and must be small: one byte of role, two of port, one of length, 4 or 16 of IP address, and
- * the name.
+ * Encodes a member's role, name and network address in its JGroups address, so that no separate lookup is needed. The
+ * encoding is sent in views and must be compact: a 1-byte role, a 2-byte port, a 1-byte length, a 4- or 16-byte IP
+ * address, and the name.
  *
- * <p>The ids of load balancers sort before those of backends. JGroups breaks ties by the lowest address, and a load
- * balancer must never wait for a backend that waits for a load balancer.
+ * <p>Load balancer ids sort before backend ids. When several members start at once, JGroups expects the lowest id to
+ * create the cluster. Backends never do that, so all members would wait if a backend had the lowest id.
  */
 public final class MemberAddress {
-    /** Longest name, bytes of UTF-8. Longer ones are cut. */
+    /** Maximum length of a name in UTF-8 bytes. Longer names are truncated. */
     static final int NAME_BYTES = 48;
 
     private static final byte[] KEY = {'m'};
@@ -53,7 +53,7 @@ public final class MemberAddress {
         return address;
     }
 
-    /** The id of a member in a role: these 128 bits, the first one replaced by the role. */
+    /** Returns the member id, which is {@code unique} with its first bit replaced by the role. */
     public static UUID id(UUID unique, Role role) {
         long high = unique.getMostSignificantBits();
         return new UUID(
@@ -61,7 +61,7 @@ public final class MemberAddress {
                 unique.getLeastSignificantBits());
     }
 
-    /** Reads the member from its address. Empty if this program did not create the address. */
+    /** Decodes the member from a JGroups address. Returns empty if the address is not in this format. */
     public static Optional<Member> decode(Address address) {
         if (!(address instanceof ExtendedUUID extended)) {
             return Optional.empty();
@@ -88,12 +88,12 @@ public final class MemberAddress {
                 new InetSocketAddress(ip, port)));
     }
 
-    /** Whether an id belongs to a load balancer. */
+    /** Returns whether an id belongs to a load balancer. */
     static boolean isLoadBalancer(UUID id) {
         return id.getMostSignificantBits() < 0;
     }
 
-    /** Whether an address belongs to a load balancer. False if this program did not create it. */
+    /** Returns whether an address belongs to a load balancer. Returns false if the address is not in this format. */
     public static boolean isLoadBalancer(Address address) {
         if (!(address instanceof ExtendedUUID extended)) {
             return false;
@@ -103,13 +103,13 @@ public final class MemberAddress {
     }
 
     /**
-     * Whether the role matches the id. The connection proves the id; other parts of an address may come from anybody.
+     * Returns whether the role matches the id. Only the id is authenticated; the rest of an address could be forged.
      */
     private static boolean roleFits(org.jgroups.util.UUID id, byte role) {
         return id.getMostSignificantBits() < 0 == (role == LOAD_BALANCER);
     }
 
-    /** The id of a member as text. */
+    /** Returns the member id as a string. */
     public static String id(org.jgroups.util.UUID address) {
         return uuid(address).toString();
     }
@@ -120,8 +120,8 @@ public final class MemberAddress {
     }
 
     /**
-     * Cuts a name to {@link #NAME_BYTES} and replaces characters that could control a terminal or reverse the text, because
-     * it appears in logs.
+     * Truncates a name to {@link #NAME_BYTES} and makes it safe to log. Characters that could control a terminal or
+     * reverse the text are replaced.
      */
     private static String cut(String name) {
         StringBuilder cut = new StringBuilder();

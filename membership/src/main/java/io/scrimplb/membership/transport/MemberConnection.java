@@ -14,19 +14,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of one connection to another member: opening, open or closed, who the other member is, and how the
- * connection ended. On the event loop, unless a method says otherwise.
+ * One connection to another member, with its state, the peer's identity and the reason for closing. Methods must be
+ * called on the event loop unless stated otherwise.
  */
 final class MemberConnection {
     private static final Logger LOG = LoggerFactory.getLogger(MemberConnection.class);
 
-    /** Time to deliver the last control frame. */
+    /** Timeout for delivering the final control frame. */
     private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** How long a big message counts as recent. Longer than the silence after which a member is removed. */
+    /**
+     * How long a connection is checked for dropped packets after it has sent a large message. This exceeds the time
+     * after which a silent member is removed from the cluster.
+     */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-    /** Pings and relay frames that are answered for a member with a join token: 100 at once, then 50 a second. */
+    /**
+     * Rate limit for answering pings and relay frames from a member with a join token: a burst of 100, then 50 per
+     * second.
+     */
     static final int ANSWER_BURST = 100;
 
     static final long ANSWER_REFILL_MILLIS = 20;
@@ -67,7 +73,7 @@ final class MemberConnection {
         this.target = target;
     }
 
-    /** Address that this member dialled; null for an incoming or a relayed connection. */
+    /** Returns the dialled address, or null for an incoming or relayed connection. */
     @Nullable
     InetSocketAddress target() {
         return target;
@@ -89,14 +95,17 @@ final class MemberConnection {
         return liveness;
     }
 
-    /** Sends a ping, unless one is under way. */
+    /** Sends a ping unless one is already outstanding. */
     void ping(long now) {
         if (liveness.beginPing(now)) {
             send(Frames.PING, new byte[0]);
         }
     }
 
-    /** Whether to answer one more ping or relay frame. They are cheap to send, and no other limit counts them. */
+    /**
+     * Returns whether the rate limit allows answering another ping or relay frame. These frames are cheap to send, and
+     * no other limit covers them.
+     */
     boolean mayAnswer() {
         return !peer().restricted() || answers.take(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
     }
@@ -105,7 +114,7 @@ final class MemberConnection {
         return writer.writtenNanos() - liveness.readNanos() > 0;
     }
 
-    /** Whether TCP has not connected yet. */
+    /** Returns whether the TCP connection is still being established. */
     boolean connecting() {
         return state == State.OPENING && (channel == null || !channel.isActive());
     }
@@ -119,9 +128,9 @@ final class MemberConnection {
     }
 
     /**
-     * The member at the other end. Any thread.
+     * Returns the member at the other end. May be called on any thread.
      *
-     * @throws IllegalStateException if the connection was never open
+     * @throws IllegalStateException if the connection has never been open
      */
     RemoteMember peer() {
         RemoteMember member = peer;
@@ -131,12 +140,12 @@ final class MemberConnection {
         return member;
     }
 
-    /** Result of a dialled connection. */
+    /** Returns the result of the connection attempt, for an outgoing connection. */
     DialResult result() {
         return result;
     }
 
-    /** Whether one side closed the connection on purpose. */
+    /** Returns whether either side closed the connection deliberately. */
     boolean orderly() {
         return orderly;
     }
@@ -145,17 +154,17 @@ final class MemberConnection {
         return createdNanos;
     }
 
-    /** 0 if the connection was never open. */
+    /** Returns when the connection opened, or 0 if it never did. */
     long openedNanos() {
         return openedNanos;
     }
 
-    /** Whether it is closed, but the other side has not taken the last frame in time. */
+    /** Returns whether the connection is closing and the final frame was not delivered in time. */
     boolean overdue(long now) {
         return state == State.CLOSED && now - closedNanos > CLOSE_NANOS;
     }
 
-    /** Sends a message. Returns false and drops it if the other side does not read. Any thread. */
+    /** Sends a message, or drops it and returns false if the peer is not reading. May be called on any thread. */
     boolean send(byte[] message, int offset, int length) {
         Channel out = channel;
         return out != null && writer.send(out, Frames.MESSAGE, message, offset, length);
@@ -167,16 +176,19 @@ final class MemberConnection {
         }
     }
 
-    /** The same for a frame of another kind. */
+    /**
+     * Sends a frame of the given kind, or drops it and returns false if the peer is not reading. May be called on any
+     * thread.
+     */
     boolean send(byte kind, byte[] content) {
         Channel out = channel;
         return out != null && writer.send(out, kind, content, 0, content.length);
     }
 
     /**
-     * Sends a message when the connection is open. Returns false and drops it if too many wait.
+     * Queues a message until the connection is open, or drops it and returns false if the queue is full.
      *
-     * @param to the only member that may get it; null for whoever answers
+     * @param to the only member that may receive it, or null for any member
      */
     boolean sendWhenOpen(@Nullable UUID to, byte[] message) {
         return state != State.CLOSED && writer.sendWhenOpen(to, message);
@@ -214,13 +226,14 @@ final class MemberConnection {
     /** Records that the channel has closed. */
     void channelClosed() {
         if (state == State.OPENING && dialled()) {
-            // The peer closed the connection without answering, so it is restarting or has too many connections.
+            // The peer closed the connection without answering. Record only that it was reachable: it may just be
+            // restarting or have too many connections.
             result = DialResult.of(DialResult.Outcome.CONNECTED);
         }
         ended();
     }
 
-    /** Gives up the channel without closing it. Returns false if it is closed already. */
+    /** Releases the channel without closing it. Returns false if the connection is no longer in the handshake. */
     boolean detach() {
         if (state != State.OPENING) {
             return false;
@@ -230,7 +243,7 @@ final class MemberConnection {
         return true;
     }
 
-    /** Closes it with a goodbye, so that the other side does not take it for a crash. */
+    /** Closes the connection with a goodbye message, so that the peer does not assume a crash. */
     void closeOrderly() {
         orderly = true;
         if (channel == null || state != State.OPEN) {
@@ -249,18 +262,18 @@ final class MemberConnection {
         }
     }
 
-    /** The other side said goodbye. */
+    /** Closes the connection after the peer has sent a goodbye message. */
     void closedByOther() {
         orderly = true;
         fail(result);
     }
 
-    /** Closes it without a goodbye. */
+    /** Closes the connection without a goodbye message. */
     void abort() {
         fail(result);
     }
 
-    /** The other side took too long to introduce itself or to finish a frame. */
+    /** Closes the connection because the peer took too long to complete the handshake or a frame. */
     void timedOut(String what) {
         if (dialled() && state != State.OPEN) {
             fail(DialResult.of(DialResult.Outcome.NO_ANSWER));
@@ -269,7 +282,7 @@ final class MemberConnection {
         }
     }
 
-    /** The other side broke the protocol: counts and logs it, and closes the connection. */
+    /** Counts and logs a protocol violation by the peer, and closes the connection. */
     void bad(String what) {
         if (state == State.OPEN) {
             refusals.refusedFrame(remote(), what);
@@ -281,12 +294,12 @@ final class MemberConnection {
         }
     }
 
-    /** Counts it as a refused connection. */
+    /** Counts this connection as refused. */
     void report(String why) {
         refusals.refused(remote(), why);
     }
 
-    /** The channel or one of its handlers failed. */
+    /** Handles an error from the channel or one of its handlers. */
     void failed(Throwable thrown) {
         if (state == State.CLOSED) {
             return;
@@ -298,7 +311,7 @@ final class MemberConnection {
         }
         LOG.debug("the connection with {} failed: {}", remote(), cause.toString());
         if (state == State.OPEN && cause instanceof IOException) {
-            // Connections break; that is nobody's fault.
+            // Close the connection without reporting the peer, because an I/O error is not a protocol violation.
             fail(result);
         } else if (state == State.OPEN) {
             bad("unexpected error on an open connection: " + cause.getClass().getSimpleName());
@@ -335,7 +348,7 @@ final class MemberConnection {
         }
     }
 
-    /** IP address at the other end; null if it is not known. */
+    /** Returns the remote IP address, or null if it is unknown. */
     @Nullable
     InetAddress remote() {
         Channel out = channel;
@@ -345,14 +358,14 @@ final class MemberConnection {
         return target == null ? null : target.getAddress();
     }
 
-    /** IP address at this end; null if there is none. */
+    /** Returns the local IP address, or null if there is none. */
     @Nullable
     InetAddress local() {
         Channel out = channel;
         return out != null && out.localAddress() instanceof InetSocketAddress address ? address.getAddress() : null;
     }
 
-    /** Both ends, if it sent a big message recently. */
+    /** Returns this connection as a candidate for black hole detection if it recently sent a large message. */
     Optional<BlackHoleDetector.Suspect> blackHoleSuspect(long now) {
         long big = writer.bigMessageNanos();
         boolean suspect = big != 0 && now - big < RECENT_NANOS;

@@ -31,15 +31,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster port and the connections with all other members. Uses one event loop, one port, three threads for
- * handshakes and one that watches the network, however many members there are. Thread-safe, except for methods that
- * belong to the event loop.
+ * Manages the cluster port and the connections to all other members. Regardless of the cluster size, it uses one port,
+ * one event loop, three handshake threads and one thread that watches the network. Thread-safe, except for methods that
+ * must be called on the event loop.
  */
 public final class MemberNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberNetwork.class);
 
     private static final long CLOSE_MILLIS = 250;
-    /** Time for the event loop to end, ms. {@link #close} does not wait for all of it. */
+    /** Shutdown timeout of the event loop. {@link #close} does not wait this long. */
     private static final long LOOP_END_MILLIS = 5_000;
 
     private final ProtocolVersions versions;
@@ -83,7 +83,7 @@ public final class MemberNetwork implements AutoCloseable {
         Relays relays = new Relays(loop, connections, factory);
         this.connector = new Connector(loop, connections, factory, relays);
         this.links = new LinkMonitor(spec.role(), loop, connections, connector, relays);
-        // Not earlier: a connection needs everything above.
+        // Start accepting only now, because connections need all the fields above.
         server.config().setAutoRead(true);
         this.watch = new NetworkWatch(loop, connections, listenAddresses(spec));
         loop.scheduleWithFixedDelay(
@@ -101,7 +101,7 @@ public final class MemberNetwork implements AutoCloseable {
         } catch (RuntimeException e) {
             LOG.error("checking the cluster's connections failed; trying again", e);
         } catch (OutOfMemoryError e) {
-            // There may be memory next time. An exception would end the timer.
+            // Retry on the next sweep. Letting the error propagate would cancel the timer.
         }
     }
 
@@ -111,13 +111,17 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * How long a member may be silent before it is asked for a heartbeat, ms. On the event loop.
+     * Returns how many milliseconds a member may be silent before a heartbeat is requested. Must be called on the event
+     * loop.
      */
     public long quietMillis(Address member) {
         return member instanceof org.jgroups.util.UUID id ? links.quietMillis(MemberAddress.uuid(id)) : 0;
     }
 
-    /** Whether an address has led to this member or to one of the view, which may advertise another address. */
+    /**
+     * Returns whether dialling the address reached this member or a member of the view, which may advertise a different
+     * address.
+     */
     public boolean leadsIntoView(InetSocketAddress at) {
         UUID member = connections.dials().memberAt(at);
         return dialResult(at).outcome() == DialResult.Outcome.ITSELF
@@ -125,7 +129,8 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Addresses of the cluster port that others need. None for a backend, which connects to the load balancers itself.
+     * Returns the listen address to monitor, because other members could no longer connect if this host lost it. The
+     * result is empty for a wildcard address, and for a backend, which opens its connections itself.
      */
     private static Set<InetAddress> listenAddresses(MembershipSpec spec) {
         return spec.role() == Role.BACKEND || spec.bindAddress().isAnyLocalAddress()
@@ -157,27 +162,27 @@ public final class MemberNetwork implements AutoCloseable {
         }
     }
 
-    /** The JGroups address of this member. */
+    /** Returns this member's JGroups address. */
     public ExtendedUUID address() {
         return address;
     }
 
-    /** Empty in a cluster without a secret. */
+    /** Returns the tunnel support, or empty in a cluster without a secret. */
     public Optional<TunnelPort> tunnels() {
         return Optional.ofNullable(tunnels);
     }
 
-    /** Empty in a cluster without a secret. */
+    /** Returns the credential operations, or empty in a cluster without a secret. */
     public Optional<TrustPort> trust() {
         return trust.map(TrustPort.class::cast);
     }
 
-    /** Where others connect to this member. */
+    /** Returns the address to which other members connect. */
     public InetSocketAddress advertised() {
         return self.address();
     }
 
-    /** Result of the last attempt to connect to an address. */
+    /** Returns the result of the last connection attempt to an address. */
     public DialResult dialResult(InetSocketAddress at) {
         if (at.equals(self.address())) {
             return DialResult.of(DialResult.Outcome.ITSELF);
@@ -185,43 +190,43 @@ public final class MemberNetwork implements AutoCloseable {
         return connections.dials().result(at);
     }
 
-    /** What this program supports. */
+    /** Returns the protocol versions that this program supports. */
     public ProtocolVersions versions() {
         return versions;
     }
 
-    /** The member with this id, if there is an open connection with it; null if there is none. */
+    /** Returns the member with the given id, or null if it has no open connection. */
     public @Nullable RemoteMember peer(UUID id) {
         MemberConnection connection = connections.with(id);
         return connection == null ? null : connection.peer();
     }
 
-    /** Members of the view that this one reaches only through another member. */
+    /** Returns the members of the view that are reachable only through a relay. */
     public List<BrokenLink> brokenLinks() {
         return links.brokenLinks();
     }
 
     /**
-     * Sets how soon a quiet connection counts as broken.
+     * Sets the timing for detecting broken connections.
      *
-     * @param intervalMillis between two heartbeats
-     * @param timeoutMillis silence after which a member is suspected
+     * @param intervalMillis the heartbeat interval
+     * @param timeoutMillis how long a member may be silent before it is suspected
      */
     public void setHeartbeats(long intervalMillis, long timeoutMillis) {
         links.setHeartbeats(intervalMillis, timeoutMillis);
     }
 
-    /** Connections that were refused, or closed for what arrived over them. */
+    /** Returns the number of connections refused or closed for invalid input. */
     public long refusedConnections() {
         return connections.refusals().count();
     }
 
-    /** Frames of open connections that were refused. */
+    /** Returns the number of frames rejected on open connections. */
     public long refusedFrames() {
         return connections.refusals().frameCount();
     }
 
-    /** Messages that were dropped because there was no connection, or because the other side did not read. */
+    /** Returns the number of messages dropped because there was no connection or the peer was not reading. */
     public long unsentMessages() {
         return unsent.sum();
     }
@@ -249,12 +254,12 @@ public final class MemberNetwork implements AutoCloseable {
         handshakes.close();
     }
 
-    /** Sets who gets messages about network faults that the operator has to fix; one line each. */
+    /** Sets the listener for one-line messages about network faults that the operator must fix. */
     public void onTrouble(Consumer<ClusterProblem> next) {
         watch.onTrouble(next);
     }
 
-    /** Sets who gets what arrives from now on; null drops it. */
+    /** Sets the listener for messages and connection events, or null to discard them. */
     void attach(Connections.@Nullable Events next) {
         connections.attach(next);
     }
@@ -291,7 +296,7 @@ public final class MemberNetwork implements AutoCloseable {
         }
     }
 
-    /** The event loop of all connections. */
+    /** Returns the event loop that serves all connections. */
     public Executor thread() {
         return loop;
     }
@@ -300,7 +305,7 @@ public final class MemberNetwork implements AutoCloseable {
         return loop;
     }
 
-    /** Takes a new incoming connection. On the event loop. */
+    /** Sets up a new incoming connection. Must be called on the event loop. */
     void accepted(Channel channel) {
         connector.accepted(channel);
     }

@@ -15,21 +15,24 @@ import org.jgroups.util.ByteArrayDataOutputStream;
 import org.jgroups.util.Util;
 
 /**
- * A JGroups message in a frame: whether it is for all members (1 byte), its type (2 bytes), and the message as JGroups
- * writes it without addresses, which the connection knows. Stateless.
+ * Encodes JGroups messages as frame payloads. A payload consists of a 1-byte multicast flag, a 2-byte message type, and
+ * the message in JGroups' format. Addresses are omitted because the connection implies them. Stateless.
  */
 final class MessageCodec {
     private static final byte UNICAST = 0;
     private static final byte MULTICAST = 1;
 
-    /** First byte, type, JGroups' leading byte, flags and number of headers. */
+    /** Minimum payload size: the multicast flag, type, JGroups' leading byte, flags and header count. */
     private static final int MIN_BYTES = 1 + 2 + 1 + 2 + 2;
 
     private static final int INITIAL_BYTES = 128;
     private static final short VERIFY_ID = ClassConfigurator.getProtocolId(VERIFY_SUSPECT2.class);
     private static final short DISCOVERY_ID = ClassConfigurator.getProtocolId(TCPPING.class);
 
-    /** Smallest entry of a discovery answer, bytes: no address, flags, no name, no physical address, no list. */
+    /**
+     * Minimum size of an entry in a discovery response, which has flags but no address, name, physical address or
+     * member list.
+     */
     private static final int MIN_DISCOVERED_BYTES = 1 + 1 + 1 + 1 + 2;
 
     private MessageCodec() {}
@@ -52,9 +55,9 @@ final class MessageCodec {
     }
 
     /**
-     * Reads a message from an untrusted member.
+     * Parses a message from an untrusted member.
      *
-     * @throws BadFrameException if it is malformed, lies about a length, or speaks for another member
+     * @throws BadFrameException if the message is malformed, has an incorrect length, or impersonates another member
      */
     static Message read(RemoteMember from, byte[] frame) throws IOException {
         if (frame.length < MIN_BYTES || (frame[0] != UNICAST && frame[0] != MULTICAST)) {
@@ -75,21 +78,21 @@ final class MessageCodec {
         }
     }
 
-    /** Whether a frame that {@link #read} accepted is for all members. */
+    /** Returns whether a frame accepted by {@link #read} is addressed to all members. */
     static boolean isMulticast(byte[] frame) {
         return frame[0] == MULTICAST;
     }
 
     /**
-     * Whether an answer to 'are you alive?' comes from the member that it is about. If anybody could answer, a dead
-     * member would stay in the view as long as another one answers for it.
+     * Returns false if a liveness response refers to a member other than its sender. Otherwise one member could keep a
+     * dead member in the view by responding for it.
      */
     private static boolean speaksForItself(Message message, Address from) throws IOException, ClassNotFoundException {
         Header verify = message.getHeader(VERIFY_ID);
         if (verify == null) {
             return true;
         }
-        // JGroups has no getter for the address in this header.
+        // Serialize the header and read the address back, because JGroups has no getter for it.
         ByteArrayDataOutputStream out = new ByteArrayDataOutputStream(INITIAL_BYTES);
         verify.writeTo(out);
         ByteArrayDataInputStream in = new ByteArrayDataInputStream(out.buffer(), 0, out.position());
@@ -98,7 +101,8 @@ final class MessageCodec {
     }
 
     /**
-     * Whether a discovery answer can hold as many members as its first four bytes say. JGroups allocates for that many.
+     * Returns whether a discovery response is long enough for the entry count in its first four bytes. JGroups
+     * allocates memory based on that count.
      */
     private static boolean discoveryLengthFits(Message message) {
         if (message.getHeader(DISCOVERY_ID) == null || !message.hasArray()) {

@@ -30,30 +30,30 @@ import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' transport over a {@link MemberNetwork}. Messages travel without addresses and without the name of the
- * cluster, which the connection knows; see {@link MessageCodec}. The network address of a member is part of its JGroups
+ * A JGroups transport that runs on a {@link MemberNetwork}. Messages omit the addresses and the cluster name, because
+ * these are known from the connection; see {@link MessageCodec}. A member's network address is part of its JGroups
  * address, so there is no address cache that could be poisoned.
  */
 public final class NettyTransport extends TP {
     /** Decides which messages JGroups gets to see. */
     public interface Gate {
-        /** Whether the sender may send this message. Called on the event loop; must not block. */
+        /** Returns whether the sender is allowed to send this message. Called on the event loop; must not block. */
         boolean accepts(RemoteMember from, Message message);
 
-        /** Whether a member is suspected now. Called on the event loop; must not block. */
+        /** Returns whether the member is currently suspected. Called on the event loop; must not block. */
         boolean suspects(RemoteMember member);
 
-        /** A view was installed. */
+        /** Called after a view has been installed. */
         void viewChanged(View view);
 
-        /** A connection with a member opened, maybe from a new address. Called on the event loop; must not block. */
+        /** Called on the event loop when a connection opens, possibly from a new address. Must not block. */
         void connected(RemoteMember member);
     }
 
-    /** Time to process the last messages of a member that is gone, ms. */
+    /** Delay before a disconnected member's state is discarded, so that its last messages can be processed. */
     private static final long FORGET_MILLIS = 2_000;
 
-    /** JGroups reads its coarse clock only for limits of minutes. */
+    /** Update interval of JGroups' coarse clock, which is used only for timeouts of several minutes. */
     private static final long CLOCK_MILLIS = 10_000;
 
     private static final short HEARTBEAT_ID = ClassConfigurator.getProtocolId(FD_ALL3.class);
@@ -75,7 +75,7 @@ public final class NettyTransport extends TP {
         bind_addr = network.advertised().getAddress();
     }
 
-    /** Disabled, because it opens a multicast socket that answers anybody. */
+    /** Disables the diagnostics handler, which would open an unauthenticated multicast socket. */
     @Override
     public DiagnosticsHandler createDiagnosticsHandler() {
         return super.createDiagnosticsHandler().setEnabled(false);
@@ -151,7 +151,7 @@ public final class NettyTransport extends TP {
         }
     }
 
-    /** Messages that were dropped because too many waited. Any thread. */
+    /** Returns the number of messages dropped because the receive queue was full. May be called on any thread. */
     public long overflowedMessages() {
         return overflowed.sum();
     }
@@ -174,7 +174,7 @@ public final class NettyTransport extends TP {
     @Override
     public void passBatchUp(MessageBatch batch, boolean matchCluster, boolean discardOwn) {
         Address from = batch.sender();
-        // Before the protocols remove messages from the batch.
+        // Record the sizes now, because the protocols remove messages from the batch.
         int[] bytes = batch.stream().mapToInt(SafeMessages::payloadBytes).toArray();
         try {
             super.passBatchUp(batch, matchCluster, discardOwn);
@@ -196,7 +196,7 @@ public final class NettyTransport extends TP {
         for (Address member : view.getMembers()) {
             InetSocketAddress at = networkAddress(member);
             if (at != null && member instanceof org.jgroups.util.UUID id) {
-                // Protocols look up addresses here.
+                // Add the address to JGroups' cache, where the other protocols look it up.
                 addPhysicalAddressToCache(member, new IpAddress(at));
                 now.put(MemberAddress.uuid(id), at);
             }
@@ -231,7 +231,9 @@ public final class NettyTransport extends TP {
                     && message.getHeader(HEARTBEAT_ID) != null
                     && !message.hasPayload()
                     && !gate.suspects(from)) {
-                // A heartbeat takes less time than waking another thread for it. The end of a suspicion takes locks.
+                // Handle the heartbeat on the event loop, which is faster than waking another thread. A heartbeat from
+                // a suspected member takes the normal path, because clearing the suspicion takes locks that could block
+                // the event loop.
                 up_prot.up(message);
                 return;
             }
@@ -242,13 +244,14 @@ public final class NettyTransport extends TP {
             }
             boolean urgent = message.isFlagSet(Message.Flag.OOB);
             if (urgent && !budget.enterUrgent(from.id())) {
-                // Otherwise a flood from one sender would take all threads.
+                // The sender has too many urgent messages in progress, so queue this one normally. Each urgent message
+                // gets its own thread, so one sender could otherwise occupy all threads.
                 message.clearFlag(Message.Flag.OOB);
                 urgent = false;
             }
             if (!msg_processing_policy.process(message, urgent) && urgent) {
-                // Dropped, because no thread was free. Messages that are not urgent wait in a
-                // queue.
+                // Release the message's budget, because JGroups has dropped it. It drops urgent messages when no thread
+                // is free, and queues only ordinary ones.
                 budget.leaveUrgent(from.id());
                 budget.leave(from.id(), bytes);
             }
@@ -259,7 +262,8 @@ public final class NettyTransport extends TP {
         public void connected(RemoteMember peer) {
             gate.connected(peer);
             if (started && viewed.containsKey(peer.id())) {
-                // The question whether it is alive may have got lost with the connection before this one.
+                // A new connection shows that the member is alive, so cancel any suspicion. A pending liveness check
+                // may have been lost with the previous connection and would never be answered.
                 VERIFY_SUSPECT2 verification = getProtocolStack().findProtocol(VERIFY_SUSPECT2.class);
                 thread_pool.execute(() -> verification.unsuspect(peer.address()));
             }
@@ -271,8 +275,8 @@ public final class NettyTransport extends TP {
             if (!started || viewed.containsKey(peer.id())) {
                 return;
             }
-            // JGroups keeps the state of a member that never joined until the next view, which may be
-            // days away.
+            // Schedule a cleanup for this peer, which is not in the view. JGroups would keep its state until the next
+            // view change, which may be days away.
             getTimer().schedule(() -> forget(peer), FORGET_MILLIS, TimeUnit.MILLISECONDS);
         }
 

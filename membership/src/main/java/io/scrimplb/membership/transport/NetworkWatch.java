@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class NetworkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkWatch.class);
 
-    /** Sweeps between two checks while nothing points to a fault. */
+    /** Number of sweeps between checks while there is no sign of a fault. */
     private static final int CALM_SWEEPS = 4;
 
     private final EventLoop loop;
@@ -42,28 +42,34 @@ final class NetworkWatch implements AutoCloseable {
     });
     private volatile Consumer<ClusterProblem> trouble = message -> {};
 
-    // Only for the event loop.
+    // Accessed only on the event loop.
     private Set<InetAddress> checked = Set.of();
     private int sweeps;
 
-    /** @param listenAddresses addresses of the cluster port that others need to reach; empty if it listens on all */
+    /**
+     * Creates the watch.
+     *
+     * @param listenAddresses the cluster port's addresses on which other members depend; empty if it listens on all
+     *     addresses
+     */
     NetworkWatch(EventLoop loop, Connections connections, Set<InetAddress> listenAddresses) {
         this.loop = loop;
         this.connections = connections;
         this.listenAddresses = listenAddresses;
-        // Now: the loss of an address before the first check would go unnoticed.
+        // Record the initial state now, so that losing an address before the first check is noticed.
         listening.check(listenAddresses);
     }
 
     /**
-     * Finds the addresses in use that this host has lost. The kernel reports no error for their connections, it only
-     * stops sending. A new connection takes milliseconds, so the other members need not notice. Used by one thread.
+     * Detects when this host loses an IP address that is in use. Connections from such an address stall without any
+     * error. Detecting the loss lets this member reconnect, often before the others notice. Not thread-safe.
      */
     static final class LostAddresses {
         private final Predicate<InetAddress> onThisHost;
 
         /**
-         * Addresses that this host had at the last check. One that it never had may work all the same (AnyIP routes).
+         * The addresses that were on this host's interfaces at the last check. An address counts as lost only if it was
+         * in this set. Some working addresses never appear on an interface, such as those of a Linux AnyIP route.
          */
         private Set<InetAddress> had = Set.of();
 
@@ -72,8 +78,10 @@ final class NetworkWatch implements AutoCloseable {
         }
 
         /**
-         * @param used local addresses that are in use now
-         * @return those that were on this host at the last check and are gone now
+         * Checks for lost addresses.
+         *
+         * @param used the local addresses currently in use
+         * @return the addresses that have disappeared since the last check
          */
         Set<InetAddress> check(Set<InetAddress> used) {
             Set<InetAddress> here = new HashSet<>();
@@ -90,7 +98,10 @@ final class NetworkWatch implements AutoCloseable {
         }
     }
 
-    /** Begins a check if one is due. An unanswered ping makes it due, which leaves time to reconnect before the others suspect this member. On the event loop. */
+    /**
+     * Starts a check if one is due. An unanswered ping makes a check due at once, so that this member can reconnect
+     * before the others suspect it. Must be called on the event loop.
+     */
     void sweep() {
         long now = System.nanoTime();
         Set<InetAddress> used = new HashSet<>();
@@ -116,7 +127,7 @@ final class NetworkWatch implements AutoCloseable {
         }
     }
 
-    /** Sets who gets the messages for the operator. */
+    /** Sets the listener for messages to the operator. */
     void onTrouble(Consumer<ClusterProblem> next) {
         trouble = next;
     }
@@ -144,7 +155,7 @@ final class NetworkWatch implements AutoCloseable {
         } catch (RuntimeException e) {
             LOG.error("checking the network failed; trying again", e);
         } catch (OutOfMemoryError e) {
-            // There may be memory next time.
+            // Retry on the next check.
         } finally {
             checking.set(false);
         }

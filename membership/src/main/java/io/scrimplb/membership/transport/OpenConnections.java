@@ -12,19 +12,22 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open connections by member. Two members may have two connections for a while, if both connected at the same time.
- * Both are read, and each side sends on the newest. On the event loop, unless a method says otherwise.
+ * The open connections, grouped by member. Two members that connect to each other simultaneously have two connections
+ * for a while. Both are read, and each side sends on the newer one. Methods must be called on the event loop unless
+ * stated otherwise.
  */
 final class OpenConnections {
-    /** Members outside the view that may have open connections, such as newcomers. */
+    /** Maximum number of connected members that are not in the view, such as joining members. */
     private static final int MAX_STRANGERS = 512;
-    /** Connections with one member: one made by each side, a broken one that was not noticed yet, and one to spare. */
+    /**
+     * Maximum number of connections per member: one from each side, one undetected broken connection, and one spare.
+     */
     private static final int MAX_OF_ONE = 4;
-    /** Time for a whole frame to arrive. */
+    /** Timeout for receiving a complete frame. */
     private static final long FRAME_NANOS = TimeUnit.SECONDS.toNanos(10);
-    /** A connection with a member outside the view is closed after this time of silence. */
+    /** Idle timeout for a connection to a member outside the view. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
-    /** Time that two connections with one member may exist side by side. */
+    /** How long duplicate connections to a member are tolerated. */
     private static final long DOUBLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final UUID own;
@@ -33,21 +36,23 @@ final class OpenConnections {
     private final Map<UUID, MemberConnection> newest = new ConcurrentHashMap<>();
 
     /**
-     * @param own id of this member
-     * @param viewed whether a member is in the view
+     * Creates an empty set.
+     *
+     * @param own the id of this member
+     * @param viewed tests whether a member is in the view
      */
     OpenConnections(UUID own, Predicate<RemoteMember> viewed) {
         this.own = own;
         this.viewed = viewed;
     }
 
-    /** The connection on which to send to a member; null if there is none. Any thread. */
+    /** Returns the connection for sending to a member, or null if there is none. May be called on any thread. */
     @Nullable
     MemberConnection with(UUID member) {
         return newest.get(member);
     }
 
-    /** The newest connection with a member that is open and passes no relay; null if there is none. */
+    /** Returns the newest open, non-relayed connection to a member, or null if there is none. */
     @Nullable
     MemberConnection directWith(UUID member) {
         MemberConnection direct = null;
@@ -60,8 +65,8 @@ final class OpenConnections {
     }
 
     /**
-     * A connection with the member that advertises an address; null if there is none. Members with a join token do not
-     * count, because anybody can claim an address.
+     * Returns a connection to the member that advertises the address, or null if there is none. Members with a join
+     * token are ignored, because they could advertise any address.
      */
     @Nullable
     MemberConnection withMemberAt(InetSocketAddress address) {
@@ -84,7 +89,7 @@ final class OpenConnections {
             connections.remove(0).closeOrderly();
         }
         connections.add(connection);
-        // An older connection may have broken without notice.
+        // Prefer the new connection, because an older one may have failed silently.
         newest.put(member, connection);
     }
 
@@ -123,7 +128,7 @@ final class OpenConnections {
         return all;
     }
 
-    /** Closes connections that are over a time limit. */
+    /** Closes timed-out, idle and duplicate connections. */
     void sweep(long now) {
         for (MemberConnection connection : all()) {
             if (connection.overdue(now)) {
@@ -138,9 +143,9 @@ final class OpenConnections {
     }
 
     /**
-     * Whether a connection is the second one with its member. If each side made one, the one made by the lower id
-     * stays, and the side that made the other closes it. If this side made both, to two addresses of the member, the
-     * newer one stays. {@link LinkMonitor} chooses between a direct and a relayed one.
+     * Returns whether this side should close a connection as a duplicate. If both members opened a connection, the
+     * member with the lower id keeps its own. If this member opened two, to different addresses, it keeps the newer
+     * one. The choice between a direct and a relayed connection is left to {@link LinkMonitor}.
      */
     private boolean isSpare(MemberConnection connection, long now) {
         if (!connection.dialled() || now - connection.openedNanos() < DOUBLE_NANOS) {
@@ -161,7 +166,7 @@ final class OpenConnections {
         return now - connection.liveness().readNanos() > IDLE_NANOS && !viewed.test(connection.peer());
     }
 
-    /** Closes the connection with the member outside the view that was silent for the longest time. */
+    /** If too many members outside the view are connected, disconnects the member that has been idle the longest. */
     private void evictStranger() {
         MemberConnection longest = null;
         int strangers = 0;

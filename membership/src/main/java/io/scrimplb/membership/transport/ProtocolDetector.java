@@ -7,12 +7,14 @@ import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * First in the pipeline until the connection is open. Tells TLS from plain frames by the first byte, so that members
- * with and without a secret can tell each other why they cannot connect. Limits the bytes before the connection is
- * open. On the event loop.
+ * The first pipeline handler until the connection is open. It distinguishes TLS from plain frames by the first byte, so
+ * that members with and without a secret can report why they cannot connect. It also limits the bytes received during
+ * the handshake. Runs on the event loop.
  */
 final class ProtocolDetector extends ChannelInboundHandlerAdapter {
-    /** Most bytes before a connection is open. The TLS handshake and the introduction take less than 4,000. */
+    /**
+     * Maximum number of bytes received before a connection is open. The TLS handshake and hello need less than 4,000.
+     */
     static final int MAX_BYTES = 32 * 1024;
 
     /** Types of TLS records (RFC 8446, 5.1). */
@@ -29,7 +31,11 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private boolean detected;
     private int bytes;
 
-    /** @param tunnels null in a cluster without a secret */
+    /**
+     * Creates the detector.
+     *
+     * @param tunnels null if the cluster has no secret
+     */
     ProtocolDetector(MemberConnection connection, Connections connections, @Nullable Tunnels tunnels) {
         this.connection = connection;
         this.connections = connections;
@@ -65,7 +71,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
                 return;
             }
             if (tunnels != null && !connection.dialled()) {
-                // Not earlier: a silent connection costs almost nothing this way.
+                // Add TLS only now, so that a connection that sends nothing costs almost nothing.
                 ctx.pipeline().addAfter(ctx.name(), TlsHandshakes.HANDLER, tunnels.server(MAX_BYTES));
             }
         }
@@ -73,7 +79,8 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * One side has a secret and the other has none. Refusals are sent as plain frames, even by a member with a secret.
+     * Fails the connection because only one side has a secret. The refusal is sent as a plain frame, even by a member
+     * with a secret.
      */
     private void refuse() {
         boolean secured = tunnels != null;

@@ -11,7 +11,7 @@ import org.jgroups.Version;
  * @param stream version of JGroups; patch releases can read each other's messages
  */
 public record ProtocolVersions(int least, int greatest, String stream) {
-    /** Of this program. */
+    /** The versions that this program supports. */
     public static final ProtocolVersions OWN = new ProtocolVersions(3, 3, Version.printVersion());
 
     boolean compatibleWith(ProtocolVersions other) {
@@ -20,7 +20,7 @@ public record ProtocolVersions(int least, int greatest, String stream) {
                 && majorMinor(stream).equals(majorMinor(other.stream));
     }
 
-    /** The version that two compatible programs use. */
+    /** Returns the highest version that both sides support. */
     int common(ProtocolVersions other) {
         return Math.min(greatest, other.greatest);
     }
@@ -30,7 +30,7 @@ public record ProtocolVersions(int least, int greatest, String stream) {
         return parts.length < 2 ? version : parts[0] + "." + parts[1];
     }
 
-    /** For messages to the operator. */
+    /** Returns a description for messages to the operator. */
     @Override
     public String toString() {
         return (least == greatest ? "version " + least : "versions " + least + " to " + greatest) + " over JGroups "

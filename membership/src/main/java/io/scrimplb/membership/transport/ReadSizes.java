@@ -4,26 +4,29 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 
-/** How much is read from one connection at a time. A channel keeps the allocator of its first read, so this one can change. */
+/**
+ * Controls how many bytes are read from a connection at a time. The sizes are changed in place, because Netty ignores a
+ * replacement allocator once a channel has started reading.
+ */
 final class ReadSizes extends AdaptiveRecvByteBufAllocator {
-    /** Bytes of one read: least, first, most. */
+    /** The minimum read size. The next two constants are the initial and maximum sizes. */
     private static final int MIN_BYTES = 256;
 
     private static final int FIRST_BYTES = 2_048;
     private static final int MAX_BYTES = 16 * 1024;
 
-    /** A tunnel reads so many times as much, so many times in a row. */
+    /** For a tunnel, both the read size and the number of consecutive reads are multiplied by this factor. */
     private static final int BULK_FACTOR = 4;
 
     private int factor = 1;
 
-    /** One small read at a time: a member that floods must not keep the loop from the heartbeats of the others. */
+    /** Allows one small read at a time, so that a flooding member cannot delay the heartbeats of other members. */
     ReadSizes() {
         super(MIN_BYTES, FIRST_BYTES, MAX_BYTES);
         maxMessagesPerRead(1);
     }
 
-    /** For a connection that leaves the cluster's event loop as a tunnel. */
+    /** Switches to larger reads for a connection that becomes a tunnel and leaves the cluster's event loop. */
     void forBulk() {
         factor = BULK_FACTOR;
         maxMessagesPerRead(BULK_FACTOR);

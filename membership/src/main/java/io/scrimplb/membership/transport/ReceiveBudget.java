@@ -8,35 +8,35 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Bounds the received messages that wait for a JGroups thread, for each sender and in total; JGroups' own queues are
- * unbounded. A message that does not fit is dropped, and JGroups requests it again. Thread-safe.
+ * Limits the received messages queued for JGroups' threads, per sender and in total, because JGroups' own queues are
+ * unbounded. A message that does not fit is dropped, and JGroups requests a retransmission. Thread-safe.
  *
- * <p>If JGroups has no free thread, it leaves the queued messages of a sender alone until the next message of that
- * sender arrives. So if nothing has moved for a while, one more message is accepted even without room.
+ * <p>A sender's queue can stall when JGroups has no free thread, and only a new message restarts it. A stalled queue
+ * therefore accepts one extra message even when it is full.
  */
 final class ReceiveBudget {
 
-    /** For all senders, bytes: 32 MiB, or a twelfth of a small heap. */
+    /** The total limit: 32 MiB, or a twelfth of a small heap. */
     static final long TOTAL_BYTES = Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 12);
 
-    /** For one sender, bytes. */
+    /** The limit per sender. */
     static final long SENDER_BYTES = Math.min(4L << 20, TOTAL_BYTES / 2);
-    /** For one sender with a join token, bytes. Two of the largest frames. */
+    /** The limit per sender with a join token, equal to two maximum-size frames. */
     static final long TOKEN_SENDER_BYTES = 2L * Frames.MAX_MESSAGE_BYTES;
-    /** For all senders with join tokens, bytes. Leaves room for the others. */
+    /** The combined limit for all senders with join tokens, which leaves room for other senders. */
     static final long TOKENS_BYTES = TOTAL_BYTES / 4;
-    /** Heap that a message takes in addition to its bytes. */
+    /** Heap overhead of a queued message, in addition to its payload. */
     static final int MESSAGE_OVERHEAD_BYTES = 256;
 
     private static final long STUCK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Urgent messages of one sender at a time. Each takes a JGroups thread. */
+    /** Maximum number of concurrent urgent (OOB) messages per sender. Each occupies a JGroups thread. */
     private static final int MAX_URGENT = 4;
 
     /**
-     * The messages of one sender that wait.
+     * The queued messages of one sender.
      *
-     * @param movedNanos when one was last done
+     * @param movedNanos when a message was last processed
      */
     private record Waiting(boolean token, long bytes, long movedNanos) {}
 
@@ -49,14 +49,16 @@ final class ReceiveBudget {
     private final ConcurrentMap<UUID, Integer> urgent = new ConcurrentHashMap<>();
 
     /**
-     * @param nanos a clock like {@link System#nanoTime}
+     * Creates a budget.
+     *
+     * @param nanos a time source like {@link System#nanoTime}
      */
     ReceiveBudget(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
     /**
-     * Reserves room for a message until {@link #leave}. Returns false if there is none.
+     * Reserves space for a message until {@link #leave} is called. Returns false if the budget is exhausted.
      *
      * @param token whether the sender has a join token
      */
@@ -94,7 +96,7 @@ final class ReceiveBudget {
         }
     }
 
-    /** Frees the room of a message after JGroups has processed it. */
+    /** Releases a message's reservation after JGroups has processed it. */
     void leave(UUID sender, int bytes) {
         long weight = (long) bytes + MESSAGE_OVERHEAD_BYTES;
         long now = nanos.getAsLong();
@@ -105,8 +107,8 @@ final class ReceiveBudget {
     }
 
     /**
-     * Reserves a thread for an urgent message until {@link #leaveUrgent}. Returns false if the message has to wait for
-     * the sender's others.
+     * Reserves a thread for an urgent message until {@link #leaveUrgent} is called. Returns false if the message must
+     * be queued behind the sender's other messages.
      */
     boolean enterUrgent(UUID sender) {
         boolean[] entered = {false};
@@ -121,7 +123,7 @@ final class ReceiveBudget {
         urgent.computeIfPresent(sender, (id, count) -> count > 1 ? Integer.valueOf(count - 1) : null);
     }
 
-    /** Frees the room of a sender that is gone. */
+    /** Releases all reservations of a disconnected sender. */
     void forget(UUID sender) {
         bySender.computeIfPresent(sender, (id, waiting) -> {
             add(waiting.token(), -waiting.bytes());

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts what was refused on the cluster port, and logs it at most once a minute: any public port is scanned all the
- * time, which must not fill the log. On the event loop, except for the two counters.
+ * Counts refusals on the cluster port. They are logged at most once a minute, because constant port scans would
+ * otherwise fill the log. Confined to the event loop, except that any thread may read the two counters.
  */
 final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
@@ -22,7 +22,7 @@ final class RefusalLog {
     private @Nullable InetAddress last;
     private String why = "";
 
-    /** Any thread. */
+    /** Returns the total number of refusals. May be called on any thread. */
     long count() {
         return count.sum();
     }
@@ -46,7 +46,7 @@ final class RefusalLog {
         LOG.debug("refused {}: {}", from, reason);
     }
 
-    /** Logs what was refused since the last line, unless that was less than a minute ago. */
+    /** Logs the refusals since the last summary, unless that was less than a minute ago. */
     void log() {
         long now = System.nanoTime();
         long fresh = count.sum() - logged;

@@ -4,15 +4,15 @@ import io.scrimplb.seed.io.JsonBinding;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Why a member refuses another one. */
+/** The reasons for which a member refuses a connection from another member. */
 enum RefusalReason {
-    /** This member has a secret, the newcomer has none. */
+    /** This member has a secret, but the connecting member does not. */
     SECRET_WANTED(DialResult.Outcome.SECRET_WANTED),
-    /** The newcomer has a secret, this member has none. */
+    /** The connecting member has a secret, but this member does not. */
     NO_SECRET(DialResult.Outcome.NO_SECRET),
-    /** The detail is the name of this member's cluster. */
+    /** The cluster names differ. The detail contains this member's cluster name. */
     OTHER_CLUSTER(DialResult.Outcome.OTHER_CLUSTER),
-    /** The detail is the versions that this member supports. */
+    /** The protocol versions are incompatible. The detail lists the versions that this member supports. */
     OTHER_VERSION(DialResult.Outcome.OTHER_VERSION),
     /** The newcomer's join token has expired. */
     TOKEN_EXPIRED(DialResult.Outcome.TOKEN_EXPIRED),
@@ -29,12 +29,12 @@ enum RefusalReason {
         this.outcome = outcome;
     }
 
-    /** Name in control frames. */
+    /** Returns the name used in control frames. */
     String label() {
         return JsonBinding.label(this);
     }
 
-    /** What this refusal means to the member that connected. */
+    /** Returns the outcome that the connecting member records for this refusal. */
     DialResult.Outcome outcome() {
         return outcome;
     }

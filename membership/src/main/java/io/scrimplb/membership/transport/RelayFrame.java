@@ -8,13 +8,13 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What two members send each other through a relay. The fields are written in this order, the address with one byte of
- * length before it.
+ * A frame that two members exchange through a relay. The fields are encoded in declaration order, and the address has a
+ * one-byte length prefix.
  *
- * @param member the receiver on the way to the relay, and the sender on the way from it
- * @param circuit random number of a relayed connection
- * @param sequence counts the {@link Type#DATA} frames of a circuit in one direction, from 0
- * @param seenAt on the way from the relay: the IP address at the other end of its connection with the sender, if known
+ * @param member the recipient in a frame sent to the relay, or the original sender in a forwarded frame
+ * @param circuit the random id of the relayed connection
+ * @param sequence the zero-based number of a {@link Type#DATA} frame, per circuit and direction
+ * @param seenAt in a forwarded frame, the sender's IP address as seen by the relay, if known
  */
 record RelayFrame(
         Type type,
@@ -23,7 +23,10 @@ record RelayFrame(
         int sequence,
         @Nullable InetAddress seenAt,
         byte[] data) {
-    /** Most data in one frame, bytes. The frame stays below {@link Frames#MAX_NEWCOMER_BYTES}. */
+    /**
+     * Maximum number of data bytes in one frame. This keeps the whole frame smaller than {@link
+     * Frames#MAX_NEWCOMER_BYTES}.
+     */
     static final int MAX_DATA_BYTES = 8 * 1024;
 
     private static final int FIXED_BYTES = 1 + 16 + Long.BYTES + Integer.BYTES + 1;
@@ -40,12 +43,12 @@ record RelayFrame(
         CLOSE
     }
 
-    /** A frame without data. */
+    /** Creates a frame without data. */
     static RelayFrame of(Type type, UUID member, long circuit) {
         return new RelayFrame(type, member, circuit, 0, null, NOTHING);
     }
 
-    /** This frame as the relay passes it on. */
+    /** Returns a copy of this frame for the relay to forward. The copy carries the sender's ID and address. */
     RelayFrame from(RemoteMember sender) {
         return new RelayFrame(type, sender.id(), circuit, sequence, sender.remote(), data);
     }

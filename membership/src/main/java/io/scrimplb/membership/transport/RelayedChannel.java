@@ -18,8 +18,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream of bytes to another member, carried in {@link RelayFrame}s. It takes the place of a TCP socket, so the
- * handshake and all limits are those of a direct connection. It closes if a frame is lost. On the event loop.
+ * A byte stream to another member, carried in {@link RelayFrame}s. It substitutes for a TCP socket, so the same
+ * handshake and limits apply as on a direct connection. It closes if a frame is lost. Must be used on the event loop.
  */
 final class RelayedChannel extends AbstractChannel {
     private static final ChannelMetadata METADATA = new ChannelMetadata(false);
@@ -27,7 +27,7 @@ final class RelayedChannel extends AbstractChannel {
     /**
      * Identifies a relayed connection.
      *
-     * @param member who is at the other end, as the relay says. The handshake has to prove it
+     * @param member the peer's id according to the relay, which the handshake must confirm
      */
     record Circuit(UUID relay, UUID member, long number) {}
 
@@ -41,9 +41,11 @@ final class RelayedChannel extends AbstractChannel {
     private volatile boolean open = true;
 
     /**
-     * @param dialled whether this member has opened the circuit
-     * @param seenAt IP address of the other member; null if it is not known
-     * @param toRelay sends a frame, and returns false if it has dropped it
+     * Creates a channel.
+     *
+     * @param dialled whether this member opened the circuit
+     * @param seenAt the peer's IP address, or null if unknown
+     * @param toRelay sends a frame and returns false if it was dropped
      */
     RelayedChannel(Circuit circuit, boolean dialled, @Nullable InetAddress seenAt, Predicate<RelayFrame> toRelay) {
         super(null);
@@ -61,7 +63,7 @@ final class RelayedChannel extends AbstractChannel {
         return dialled;
     }
 
-    /** A frame with data arrived. */
+    /** Delivers a data frame, or closes the channel if the frame is out of sequence. */
     void received(RelayFrame frame) {
         if (frame.sequence() == received++) {
             pipeline().fireChannelRead(Unpooled.wrappedBuffer(frame.data())).fireChannelReadComplete();
@@ -70,7 +72,7 @@ final class RelayedChannel extends AbstractChannel {
         }
     }
 
-    /** Closes it at once, without the last words of TLS. */
+    /** Closes the channel immediately, without a TLS close notification. */
     void abort() {
         unsafe().close(voidPromise());
     }
@@ -93,7 +95,7 @@ final class RelayedChannel extends AbstractChannel {
     @Override
     protected void doClose() {
         open = false;
-        // If this is dropped, the other end closes when its pings get no answer.
+        // Losing the CLOSE frame is harmless, because the other end also closes when its pings go unanswered.
         var unused = toRelay.test(RelayFrame.of(RelayFrame.Type.CLOSE, circuit.member(), circuit.number()));
     }
 
@@ -107,7 +109,7 @@ final class RelayedChannel extends AbstractChannel {
         throw new UnsupportedOperationException();
     }
 
-    /** Frames are passed on as they arrive. */
+    /** Does nothing, because frames are delivered as they arrive. */
     @Override
     protected void doBeginRead() {}
 

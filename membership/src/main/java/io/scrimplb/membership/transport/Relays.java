@@ -19,38 +19,53 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections through a third member, for two members whose own link is broken. This class is both the relay and the
- * two ends. On the event loop.
+ * Connects two members through a third member when their direct link is broken. This class implements both the relay
+ * and the two ends. Must be used on the event loop.
  *
- * <p>A relay only passes frames from one direct connection to another, and keeps no state about circuits. The two ends
- * make their own TLS handshake. So the relay cannot read, change or repeat what they send, and a member with a join
- * token can be one. One end has to be a load balancer, because backends do not need each other.
+ * <p>A relay only forwards frames between direct connections and keeps no circuit state. The two ends perform their own
+ * TLS handshake, so the relay cannot read, modify or replay their traffic. Even a member with a join token can
+ * therefore act as a relay. One end must be a load balancer, because backends do not depend on each other.
  */
 final class Relays {
-    /** Frames that a relay passes on for one member with a join token: 100 at once, then 25 a second (200 kB). */
+    /**
+     * Rate limit for forwarding frames from one member with a join token: a burst of 100, then 25 per second (200
+     * kB/s).
+     */
     static final int TOKEN_BURST = 100;
 
     static final long TOKEN_REFILL_MILLIS = 40;
 
-    /** The same for all of them together: 2,000 at once, then 1,000 a second. */
+    /**
+     * Combined rate limit for forwarding frames from all members with join tokens: a burst of 2,000, then 1,000 per
+     * second.
+     */
     private static final int TOKENS_BURST = 2_000;
 
-    /** Circuits with one member through one relay: one opened by each side. */
+    /**
+     * Maximum number of relayed connections (circuits) to the same member through the same relay. Two are allowed so
+     * that each side can open its own.
+     */
     private static final int MAX_OF_ONE = 2;
 
-    /** Circuits through one relay with a join token. */
+    /**
+     * Maximum number of relayed connections (circuits) through one relay, if the relaying member joined with a token.
+     */
     static final int MAX_THROUGH_TOKEN = 8;
 
-    /** All circuits through relays with join tokens, and all through the others. */
+    /** Maximum total number of circuits, counted separately for relays with and without join tokens. */
     private static final int MAX_CIRCUITS = 1_024;
 
-    /** Incoming relayed connections count as a single source, so a flood of them cannot displace direct connections. */
+    /**
+     * The placeholder source address of all incoming relayed connections. When too many handshakes are pending, those
+     * from the busiest source are closed first. With one shared source, a flood of relayed connections cannot push out
+     * direct ones.
+     */
     private static final InetAddress ALL_RELAYS = new InetSocketAddress(0).getAddress();
 
     /**
-     * A member has answered a probe.
+     * A relay through which a member has answered a probe.
      *
-     * @param seenAt its IP address; null if it is not known
+     * @param seenAt the member's IP address, or null if unknown
      */
     record Route(RemoteMember relay, UUID member, @Nullable InetAddress seenAt) {}
 
@@ -75,12 +90,12 @@ final class Relays {
         whenReached = listener;
     }
 
-    /** Asks whether a relay reaches a member. Only the member answers. */
+    /** Probes a member through a relay. Only the member itself responds. */
     void probe(UUID relay, UUID member) {
         send(relay, Frames.TO_RELAY, RelayFrame.of(Type.PROBE, member, 0));
     }
 
-    /** Opens a connection, unless there is one on this route. Returns whether it did. */
+    /** Opens a connection on the route unless one exists. Returns whether a connection was opened. */
     boolean dial(Route route) {
         Circuit circuit = new Circuit(
                 route.relay().id(), route.member(), ThreadLocalRandom.current().nextLong());
@@ -96,7 +111,10 @@ final class Relays {
     /**
      * Forwards a frame between two other members.
      *
-     * @return the address of the destination if the caller should connect to it, so that the next probe can be forwarded
+     * <p>A probe cannot be forwarded if this relay has no connection to its destination. The caller may then be asked
+     * to open one, so that the next probe gets through.
+     *
+     * @return the address to which the caller should connect, or empty if there is nothing to do
      */
     Optional<InetSocketAddress> forward(MemberConnection from, RelayFrame frame) {
         RemoteMember sender = from.peer();
@@ -108,7 +126,8 @@ final class Relays {
         }
         InetSocketAddress address = connections.addressInView(frame.member());
         if (frame.type() == Type.PROBE && fromLoadBalancer && !sender.restricted() && address != null) {
-            // Backends have no connections with each other.
+            // Have the caller connect to the destination. If this relay is a backend, it normally has no connection to
+            // other backends.
             return Optional.of(address);
         }
         if (frame.type() == Type.DATA) {
@@ -125,11 +144,12 @@ final class Relays {
                 && allTokenFrames.take(now);
     }
 
-    /** Takes a frame that a relay has passed on to this member. */
+    /** Handles a frame that a relay has forwarded to this member. */
     void received(MemberConnection from, RelayFrame frame) {
         RemoteMember relay = from.peer();
         Circuit circuit = new Circuit(relay.id(), frame.member(), frame.circuit());
-        // The address decides where a member with a join token may send clients, so no such member may name it.
+        // The relay reports the peer's source address. That address determines which endpoints a tenant may announce,
+        // so ignore it if the relay itself only has a join token.
         Route route = new Route(relay, frame.member(), relay.restricted() ? null : frame.seenAt());
         End end = ends.get(circuit);
         boolean ofOpenCircuit = end != null && (frame.type() == Type.DATA || frame.type() == Type.CLOSE);
@@ -159,7 +179,10 @@ final class Relays {
         }
     }
 
-    /** Closes the circuits through a member with which there is no direct connection any more. */
+    /**
+     * Closes all relayed connections that go through {@code relay}. Called when our direct connection to that member
+     * has ended.
+     */
     void relayGone(UUID relay) {
         for (End end : List.copyOf(ends.values())) {
             if (end.channel().circuit().relay().equals(relay)) {
@@ -186,7 +209,8 @@ final class Relays {
     }
 
     private void open(Route route, Circuit circuit, boolean dialled) {
-        // An address of the relay's own host may mean another host here.
+        // The relay reports the member's address. Ignore that address if it belongs to this host, because it may mean a
+        // different host from the relay's point of view.
         InetAddress seenAt = ControlHandler.isOfThisHost(route.seenAt()) ? null : route.seenAt();
         RelayedChannel channel =
                 new RelayedChannel(circuit, dialled, seenAt, frame -> send(circuit.relay(), Frames.TO_RELAY, frame));

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The member at the other end of an open connection.
  *
- * @param advertised where it says that others can connect to it
+ * @param advertised the address that it advertises to other members
  * @param address its JGroups address
- * @param grant what its certificate allows
- * @param credential with which it has made the handshake
- * @param remote IP address at the other end of the connection. Null if the system does not know it, and for a member
- *     with a join token that was dialled at an address of this host
+ * @param grant the permissions in its certificate
+ * @param credential the credential with which it authenticated
+ * @param remote the connection's remote IP address. Null if unknown, or if a member with a join token was dialled at a
+ *     local address
  */
 public record RemoteMember(
         UUID id,
@@ -39,7 +39,7 @@ public record RemoteMember(
                 remote);
     }
 
-    /** Whether it joined with a join token. Then it is trusted with no more than the token grants. */
+    /** Returns whether the member joined with a join token and is limited to that token's permissions. */
     public boolean restricted() {
         return grant.role().isPresent();
     }

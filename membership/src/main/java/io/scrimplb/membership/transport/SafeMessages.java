@@ -31,8 +31,8 @@ public final class SafeMessages extends MessageFactory {
     private static final String NOTHING = "!*";
 
     /**
-     * Our tables of the types that have a number on the wire. JGroups' own would let a frame name any of its 60 types, and
-     * load 120 classes at each start.
+     * Our own tables of wire type numbers. JGroups' default tables would let a frame instantiate any of 60 types, and
+     * would load 120 classes at startup.
      */
     static final String MAGIC_NUMBERS = "io/scrimplb/membership/transport/magic-numbers.xml";
 
@@ -40,9 +40,10 @@ public final class SafeMessages extends MessageFactory {
 
     private SafeMessages() {}
 
-    /** Call this before the process opens its first JGroups channel. Idempotent. */
+    /** Installs the restrictions. Must be called before the process opens its first JGroups channel. Idempotent. */
     public static void install() {
-        // JGroups reads this when it first deserialises something.
+        // Block Java deserialisation of all classes. The property must be set early, because JGroups reads it only on
+        // first use.
         System.setProperty(FILTER_PROPERTY, NOTHING);
         System.setProperty(Global.MAGIC_NUMBER_FILE, MAGIC_NUMBERS);
         System.setProperty(Global.PROTOCOL_ID_FILE, PROTOCOL_IDS);
@@ -51,7 +52,7 @@ public final class SafeMessages extends MessageFactory {
             creators[Message.BYTES_MSG] = BoundedBytes::new;
             creators[Message.EMPTY_MSG] = Empty::new;
             creators[Message.OBJ_MSG] = ProtocolObject::new;
-            // No protocol in our stack uses these.
+            // Reject the remaining message types, which no protocol in our stack uses.
             creators[Message.NIO_MSG] = refused("NIO");
             creators[Message.LONG_MSG] = refused("LONG");
             creators[Message.COMPOSITE_MSG] = refused("COMPOSITE");
@@ -66,7 +67,7 @@ public final class SafeMessages extends MessageFactory {
         };
     }
 
-    /** Unread bytes of a frame. Messages are never read from anything else. */
+    /** Returns the number of unread bytes in a frame. Any other kind of input is rejected. */
     static int remaining(DataInput in) throws IOException {
         if (in instanceof ByteArrayDataInputStream frame) {
             return frame.limit() - frame.position();
@@ -74,7 +75,7 @@ public final class SafeMessages extends MessageFactory {
         throw new IOException("messages can only be read from a frame");
     }
 
-    /** Size of a message's payload, bytes; 0 if it was not read from a frame and has no array. */
+    /** Returns the size of a message's payload, or 0 if the message has no array and was not read from a frame. */
     static int payloadBytes(Message message) {
         if (message instanceof ProtocolObject object) {
             return object.bytes;
@@ -82,7 +83,10 @@ public final class SafeMessages extends MessageFactory {
         return message.hasArray() ? message.getLength() : 0;
     }
 
-    /** Reads flags and headers. Addresses are refused, because the connection knows them. */
+    /**
+     * Reads the flags and headers. Addresses are taken from the connection, so a message that contains its own
+     * addresses is rejected.
+     */
     private static Header[] readHeaders(BaseMessage message, DataInput in) throws IOException, ClassNotFoundException {
         if (in.readByte() != 0) {
             throw new IOException("a message must not contain addresses");
@@ -135,7 +139,10 @@ public final class SafeMessages extends MessageFactory {
         private static final short DIGEST = ClassConfigurator.getMagicNumber(Digest.class);
         private static final short MUTABLE_DIGEST = ClassConfigurator.getMagicNumber(MutableDigest.class);
         private static final short SEQNO_LIST = ClassConfigurator.getMagicNumber(SeqnoList.class);
-        /** Most messages that a list can request; each one is looked up. JGroups requests 1,024. */
+        /**
+         * Maximum number of messages in a retransmission request, each of which costs a lookup. JGroups requests at
+         * most 1,024.
+         */
         private static final int MAX_REQUESTED = 16 * 1024;
 
         private int bytes;
@@ -172,7 +179,9 @@ public final class SafeMessages extends MessageFactory {
             return ProtocolObject::new;
         }
 
-        /** Checks the first number, a count of bits. JGroups allocates memory for that many and visits each. */
+        /**
+         * Validates the bit count at the start of the list, because JGroups allocates and iterates over that many bits.
+         */
         private static void checkSeqnoList(DataInput in) throws IOException {
             if (remaining(in) < Integer.BYTES || !(in instanceof ByteArrayDataInputStream frame)) {
                 throw new IOException("the list of missing messages has no length");

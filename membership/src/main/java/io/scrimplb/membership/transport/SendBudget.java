@@ -5,19 +5,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the bytes that all connections together hold for members that do not read. Each connection may hold a few MiB,
- * and there may be hundreds. Above the limit, a connection accepts a message only if it holds nothing. Thread-safe.
+ * Limits the total unsent data across all connections. Each connection may buffer a few MiB for a peer that is not
+ * reading, and there may be hundreds of connections. Above the limit, a connection accepts a message only if its buffer
+ * is empty. Thread-safe.
  */
 final class SendBudget {
-    /** For all connections, bytes: 32 MiB, or an eighth of the direct memory if that is less. */
+    /** The total limit: 32 MiB, or an eighth of the direct memory if that is less. */
     static final long TOTAL_BYTES = Math.min(32L << 20, PlatformDependent.maxDirectMemory() / 8);
 
     private final AtomicLong total = new AtomicLong();
 
     /**
-     * Reserves room for a message until {@link #leave}. Returns false if there is none.
+     * Reserves space for a message until {@link #leave} is called. Returns false if the budget is exhausted.
      *
-     * @param own bytes that the connection holds; changed together with the total
+     * @param own the connection's count of buffered bytes, which is updated along with the total
      */
     boolean enter(AtomicInteger own, int bytes) {
         if (own.get() > 0 && total.get() + bytes > TOTAL_BYTES) {
@@ -28,7 +29,7 @@ final class SendBudget {
         return true;
     }
 
-    /** Frees room after bytes were sent or dropped. */
+    /** Releases the reservation for bytes that were sent or dropped. */
     void leave(AtomicInteger own, int bytes) {
         own.addAndGet(-bytes);
         total.addAndGet(-bytes);

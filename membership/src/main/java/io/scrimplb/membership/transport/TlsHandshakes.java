@@ -24,9 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS for the connections between members. The computation runs on threads of its own: those for incoming connections
- * are separate from those for outgoing ones, so that a flood of strangers does not delay this member's own connections.
- * Thread-safe.
+ * Provides TLS for connections between members. Handshake computations run on separate thread pools for incoming and
+ * outgoing connections, so that a connection flood cannot delay outgoing connections. Thread-safe.
  */
 final class TlsHandshakes implements AutoCloseable {
     /** Name of the TLS handler in a pipeline. */
@@ -39,7 +38,7 @@ final class TlsHandshakes implements AutoCloseable {
     private static final int SERVER_THREADS = 2;
     private static final int CLIENT_THREADS = 1;
 
-    /** Handshake steps that may wait for a thread. Beyond that, a handshake fails. */
+    /** Maximum number of queued handshake tasks. Handshakes fail when the queue is full. */
     private static final int MAX_WAITING = 512;
 
     private static final long IDLE_SECONDS = 10;
@@ -50,14 +49,16 @@ final class TlsHandshakes implements AutoCloseable {
     private final ThreadPoolExecutor clientThreads = threads(CLIENT_THREADS);
 
     /**
-     * @param credentials null for a cluster without a secret; only {@link #secured}, {@link #certificateFor} and {@link
-     *     #close} may be called then
+     * Creates an instance.
+     *
+     * @param credentials null for a cluster without a secret, in which case only methods that need no credentials may
+     *     be called, such as {@link #secured}, {@link #certificateFor} and {@link #close}
      */
     TlsHandshakes(@Nullable Credentials credentials) {
         this.credentials = credentials;
     }
 
-    /** As {@link Credentials#generation}. */
+    /** Returns {@link Credentials#generation}, or 0 in a cluster without a secret. */
     int generation() {
         return credentials == null ? 0 : credentials.generation();
     }
@@ -82,7 +83,7 @@ final class TlsHandshakes implements AutoCloseable {
         return threads;
     }
 
-    /** Whether the cluster has a secret, and its connections use TLS. */
+    /** Returns whether the cluster has a secret and therefore uses TLS. */
     boolean secured() {
         return credentials != null;
     }
@@ -104,10 +105,10 @@ final class TlsHandshakes implements AutoCloseable {
     }
 
     /**
-     * A new certificate for a member that joined with a token, so that it can reconnect after the token has expired.
-     * Null if the member needs none, or if this member cannot sign one.
+     * Issues a certificate for a member that joined with a token, so that it can reconnect after the token expires.
+     * Returns null if the member needs no certificate or this member cannot sign one.
      *
-     * @param proof null in a cluster without a secret
+     * @param proof the member's verified identity; null in a cluster without a secret
      */
     byte @Nullable [] certificateFor(@Nullable VerifiedMember proof) {
         Credentials own = credentials;
@@ -121,7 +122,7 @@ final class TlsHandshakes implements AutoCloseable {
                 : null;
     }
 
-    /** Uses a certificate that another member signed for this one, from the next handshake on. */
+    /** Adopts a certificate issued by another member for use in future handshakes. */
     void adopt(byte[] certificate) {
         try {
             credentials().adopt(certificate);
@@ -132,7 +133,10 @@ final class TlsHandshakes implements AutoCloseable {
 
     private static SslHandler handler(SSLEngine engine, Executor threads) {
         SslHandler handler = new SslHandler(engine, threads) {
-            /** A step of the handshake may fail after the other side has gone. Netty would log that with its stack trace. */
+            /**
+             * Ignores handshake tasks that fail after the peer has disconnected, which Netty would log with a stack
+             * trace.
+             */
             @Override
             public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) throws Exception {
                 if (!ctx.isRemoved()) {
@@ -140,7 +144,7 @@ final class TlsHandshakes implements AutoCloseable {
                 }
             }
         };
-        // Connections limits the time until a connection is open, which includes the handshake.
+        // Disable Netty's handshake timeout, because the Connections class enforces its own.
         handler.setHandshakeTimeoutMillis(0);
         return handler;
     }
@@ -152,7 +156,7 @@ final class TlsHandshakes implements AutoCloseable {
         return credentials;
     }
 
-    /** What a failed handshake says about the member that was dialled. */
+    /** Classifies a failed handshake on an outgoing connection. */
     static DialResult.Outcome outcomeOf(Throwable failure) {
         Throwable cause = failure;
         for (int i = 0; cause != null && i < MAX_CAUSES; i++) {
@@ -162,11 +166,12 @@ final class TlsHandshakes implements AutoCloseable {
                         : DialResult.Outcome.NOT_A_MEMBER;
             }
             if (cause instanceof RejectedExecutionException) {
-                // All threads of this member are busy.
+                // The handshake failed because our own threads were busy. All we know about the peer is that it
+                // accepted the connection.
                 return DialResult.Outcome.CONNECTED;
             }
             if (refusesCertificate(cause)) {
-                // We trusted its certificate, but it did not trust ours: it has another authority.
+                // We trusted the peer's certificate, but it rejected ours, so it uses a different CA.
                 return DialResult.Outcome.OTHER_SECRET;
             }
             cause = cause.getCause();
@@ -175,7 +180,8 @@ final class TlsHandshakes implements AutoCloseable {
     }
 
     /**
-     * A failed handshake in a few words for the log. Not the exception's text, which holds what the other side sent.
+     * Returns a short description of a handshake failure for the log. The exception's message is avoided because it can
+     * contain data from the peer.
      */
     static String describe(Throwable failure) {
         Throwable cause = failure;
@@ -197,7 +203,7 @@ final class TlsHandshakes implements AutoCloseable {
         return failure.getClass().getSimpleName();
     }
 
-    /** Whether this is one of the alerts about certificates of RFC 8446, 6.2, as the JDK words them. */
+    /** Returns whether the exception's message indicates one of the certificate alerts of RFC 8446, 6.2. */
     private static boolean refusesCertificate(Throwable cause) {
         if (!(cause instanceof SSLException)) {
             return false;

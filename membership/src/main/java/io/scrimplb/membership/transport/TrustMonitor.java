@@ -23,27 +23,30 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps open connections in line with credentials that change. It closes those of revoked members, and their tunnels. After a rotation of the secret, both
- * sides show their new certificates over the connection that they have, so that no member leaves the cluster. On the event loop, except for
- * the methods of {@link TrustPort}.
+ * Applies credential changes to open connections. It closes the connections and tunnels of revoked members. After a
+ * secret rotation, both sides exchange their new certificates over the existing connection, so that no member has to
+ * leave the cluster. All methods except those of {@link TrustPort} run on the event loop.
  */
 final class TrustMonitor implements TrustPort {
-    /** Time for a connected member to get the new secret, or a certificate that is signed with it. */
+    /** How long a connected member has to obtain the new secret, or a certificate signed with it, after a rotation. */
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final class Peer {
         VerifiedMember proof;
 
-        /** Of this member's credentials, as the other side knows them. */
+        /** The generation number of the local credentials that this peer was last shown. */
         int generation;
 
-        /** The last certificates that it has sent, until they are accepted. */
+        /** The latest certificate chain from the peer, while it awaits acceptance. */
         @Nullable
         List<byte[]> shown;
 
         boolean checked;
 
-        /** Since when {@link #proof} is of a retired secret; 0 while it is not. */
+        /**
+         * The time at which this member noticed that the peer's credential uses a retired secret. It is 0 if the
+         * credential is current.
+         */
         long retiredNanos;
 
         Peer(VerifiedMember proof, int generation) {
@@ -70,7 +73,7 @@ final class TrustMonitor implements TrustPort {
         enrollments = answers;
     }
 
-    /** Null if this member answers none. */
+    /** Returns the enrollment handler, or null if this member does not accept enrollments. */
     @Nullable
     BiFunction<Applicant, byte[], CompletableFuture<byte[]>> enrollments() {
         return enrollments;
@@ -92,24 +95,34 @@ final class TrustMonitor implements TrustPort {
         return lockedOut.list(System.nanoTime());
     }
 
-    /** A dialled address has answered with another secret. */
+    /** Reports that the peer at a dialled address uses a different secret. */
     void otherSecretAt(InetSocketAddress address) {
         unknownAuthority.accept(address);
     }
 
-    /** @param generation of this member's credentials when the connection was made */
+    /**
+     * Starts monitoring an open connection.
+     *
+     * @param generation the generation of this member's credentials when the connection was made
+     */
     void opened(MemberConnection connection, VerifiedMember proof, int generation) {
         peers.put(connection, new Peer(proof, generation));
         proofs.put(connection.peer().id(), proof);
     }
 
-    /** A tunnel counts as long as its member does, also while the cluster has no connection with that. Any thread. */
+    /**
+     * Starts monitoring a tunnel. It stays open while its member's credential is valid, even without a cluster
+     * connection to that member. May be called on any thread.
+     */
     void tunnelOpened(Channel tunnel, VerifiedMember proof) {
         tunnels.put(tunnel, new Peer(proof, 0));
         tunnel.closeFuture().addListener(closed -> tunnels.remove(tunnel));
     }
 
-    /** The other side has new certificates. They are verified in the next sweep, so that many of them cost no more than one. */
+    /**
+     * Stores a renewed certificate chain from a peer, to be verified in the next periodic check. Only the latest chain
+     * is kept, so a peer cannot waste CPU time by sending many chains.
+     */
     void shown(MemberConnection connection, List<byte[]> chain) {
         Peer peer = peers.get(connection);
         if (peer != null) {
@@ -118,7 +131,7 @@ final class TrustMonitor implements TrustPort {
         }
     }
 
-    /** Call it regularly. */
+    /** Checks the credentials of all connections and tunnels. Must be called periodically. */
     void sweep(long now) {
         peers.keySet().removeIf(MemberConnection::closed);
         Map<UUID, VerifiedMember> next = new ConcurrentHashMap<>();
@@ -172,14 +185,15 @@ final class TrustMonitor implements TrustPort {
     private void verify(Peer peer, List<byte[]> chain) {
         try {
             VerifiedMember renewed = credentials.verify(chain);
-            // A member must not take on another credential, or it could escape the revocation of its own.
+            // Accept the renewed certificate only if it is for the same member and credential. Otherwise a member could
+            // evade revocation by switching credentials.
             if (renewed.memberId().equals(peer.proof.memberId())
                     && renewed.credential().id().equals(peer.proof.credential().id())) {
                 peer.proof = renewed;
             }
             peer.shown = null;
         } catch (TrustException e) {
-            // This member may not have the new secret yet, and looks again when it has.
+            // This member may not have the new secret yet, so keep the chain and verify it again later.
             peer.shown = e.reason() == TrustException.Reason.OTHER_SECRET ? chain : null;
         }
     }

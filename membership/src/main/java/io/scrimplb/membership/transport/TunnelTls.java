@@ -24,8 +24,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
 /**
- * TLS for tunnels: the certificates of the cluster, but BoringSSL where there is one. The JDK encrypts quickly only with its optimizing
- * compiler, which small processes do without. Stateless.
+ * Provides TLS for tunnels, using the cluster's certificates and BoringSSL if available. The JDK's encryption is fast
+ * only with the optimizing compiler, which small processes disable. Stateless.
  */
 final class TunnelTls {
     /** The ALPN name of the tunnel protocol. */
@@ -39,9 +39,9 @@ final class TunnelTls {
     }
 
     /**
-     * Adds the handlers of a backend's side.
+     * Adds the TLS handlers for the backend's end of a tunnel.
      *
-     * @param opened gets what the load balancer has proved
+     * @param opened called with the load balancer's verified identity
      */
     static void addClient(Credentials credentials, Channel channel, Consumer<VerifiedMember> opened)
             throws SSLException {
@@ -55,7 +55,10 @@ final class TunnelTls {
         channel.pipeline().addLast(tls, new LoadBalancerCheck(credentials, tls, opened));
     }
 
-    /** With a context of its own, so that nothing can be resumed and every handshake verifies certificates. */
+    /**
+     * Creates an engine with its own context, so that sessions cannot be resumed and every handshake verifies
+     * certificates.
+     */
     private static SSLEngine engine(SslContextBuilder side, Credentials.EngineParts parts) throws SSLException {
         SslContext context = side.sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
                 .trustManager(parts.trust())
@@ -67,15 +70,19 @@ final class TunnelTls {
                         PROTOCOL))
                 .build();
         try {
-            // The engine of a handler decrypts several records in one call, and takes parts of records.
+            // Use newHandler() rather than newEngine(). Its engine can decrypt several TLS records per call and accepts
+            // partial records.
             return context.newHandler(ByteBufAllocator.DEFAULT).engine();
         } finally {
-            // The engine holds it from now on.
+            // The engine keeps its own reference to the context.
             ReferenceCountUtil.release(context);
         }
     }
 
-    /** Another backend with a join token has a valid certificate too, and must not get into this one's applications. */
+    /**
+     * Verifies that the peer has the cluster secret. A backend with a join token also has a valid certificate, but must
+     * not gain access to this backend's applications.
+     */
     private static final class LoadBalancerCheck extends ChannelInboundHandlerAdapter {
         private final Credentials credentials;
         private final SslHandler tls;

@@ -26,8 +26,9 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tunnels at the cluster port. Until its handshake is over, a tunnel is a new connection like any other, under the same limits for
- * strangers. Then it leaves the cluster's event loop, where its traffic would delay heartbeats. Thread-safe.
+ * Handles tunnels on the cluster port. During its handshake, a tunnel is subject to the same limits as any
+ * unauthenticated connection. Afterwards it is moved off the cluster's event loop, where its traffic would delay
+ * heartbeats. Thread-safe.
  */
 final class Tunnels implements TunnelPort {
 
@@ -65,15 +66,19 @@ final class Tunnels implements TunnelPort {
         }
     }
 
-    /** The first handler for TLS on a connection that was accepted. */
+    /** Returns the handler that sets up TLS on an incoming connection. */
     ChannelHandler server(int maxHelloBytes) {
         return new EngineChoice(maxHelloBytes);
     }
 
-    /** Passes on a connection that has chosen {@link TunnelTls#PROTOCOL}. On the event loop. */
+    /**
+     * Hands an authenticated tunnel connection, which has negotiated {@link TunnelTls#PROTOCOL}, over to the registered
+     * tunnel handler. Must be called on the event loop.
+     */
     void proved(MemberConnection connection, Channel channel, VerifiedMember proof) {
         BiConsumer<String, Channel> to = taker;
-        // Later, because the handlers are in the middle of a read.
+        // Stop reading, and hand the channel over in a later task. The pipeline's handlers cannot be removed now,
+        // because they are in the middle of a read.
         channel.config().setAutoRead(false);
         channel.eventLoop().execute(() -> {
             if (to == null || !connection.detach()) {
@@ -88,7 +93,8 @@ final class Tunnels implements TunnelPort {
             }
             channel.config().<ReadSizes>getRecvByteBufAllocator().forBulk();
             String member = MemberAddress.id(proof.memberId(), Role.BACKEND).toString();
-            // Netty tells the handlers of the old loop in a task, which has to come first.
+            // Pass the channel on in a new task after deregistering it. Netty queues its own task to notify the
+            // handlers, and that must run before the new owner takes over.
             channel.deregister()
                     .addListener(done -> channel.eventLoop().execute(() -> {
                         to.accept(member, channel);
@@ -97,7 +103,10 @@ final class Tunnels implements TunnelPort {
         });
     }
 
-    /** Chooses the TLS engine by the client's first message. A wrong choice makes ALPN fail, nothing worse, so a search is enough. */
+    /**
+     * Chooses the TLS engine for a tunnel, an enrollment or a member connection. It searches the raw ClientHello bytes
+     * for the ALPN protocol name instead of parsing them. A false match is safe, because the handshake then fails.
+     */
     private final class EngineChoice extends SslClientHelloHandler<String> {
         EngineChoice(int maxHelloBytes) {
             super(maxHelloBytes);
@@ -126,8 +135,8 @@ final class Tunnels implements TunnelPort {
                 default -> handshakes.server();
             };
             if (tls == null) {
-                // Nobody's fault, so without a word: a backend may see a load balancer before that has finished its
-                // start.
+                // This protocol is not being served, so close the connection. Do not log it: a backend may simply have
+                // connected while the load balancer was still starting.
                 ctx.close();
             } else {
                 ctx.pipeline().replace(this, TlsHandshakes.HANDLER, tls);

@@ -9,10 +9,10 @@ import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * Signs certificates: the cluster's authority, or the holder of a join token.
+ * A certificate issuer: either the cluster's CA or the holder of a join token.
  *
- * @param name issuer in the signed certificates
- * @param key never logged or sent
+ * @param name the issuer name in signed certificates
+ * @param key the signing key, which is never logged or sent
  */
 record CertificateSigner(X500Principal name, PrivateKey key) {
     private static final String DERIVATION_SALT = "scrimp-lb cluster authority v1";

@@ -26,11 +26,15 @@ final class CertificateWriter {
     private static final String COMMON_NAME = "2.5.4.3";
     /** Encoding of version 3. */
     private static final BigInteger VERSION_3 = BigInteger.TWO;
-    /** RFC 5280, 4.1.2.2: positive, at most 20 bytes. Not used; it only makes certificates different. */
+    /**
+     * Size of the random serial number, which must be positive and at most 20 bytes (RFC 5280, 4.1.2.2). It only makes
+     * certificates unique.
+     */
     private static final int SERIAL_BITS = 127;
     /**
-     * From the epoch to 'no expiry' (RFC 5280, 4.1.2.5). Nobody checks the dates: members with the secret can create
-     * new certificates at any time, and the clocks of hosts may be wrong.
+     * Certificates are valid from the epoch and never expire (RFC 5280, 4.1.2.5). An expiry date would add no security,
+     * because a member with the secret can issue a new certificate at any time. It could also lock out a member whose
+     * clock is wrong.
      */
     private static final String NOT_BEFORE = "700101000000Z";
 
@@ -39,7 +43,7 @@ final class CertificateWriter {
 
     private CertificateWriter() {}
 
-    /** Creates a certificate that proves what the extension says about the owner of the key. */
+    /** Creates a signed certificate that binds the grant in the extension to the key. */
     static X509Certificate signed(
             CertificateSigner issuer, X500Principal subject, PublicKey key, Optional<GrantExtension> extension) {
         byte[] toBeSigned = toBeSigned(issuer.name(), subject, key, ECDSA_SHA256, extension);
@@ -66,7 +70,8 @@ final class CertificateWriter {
         try {
             X509Certificate certificate = (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
-            // The factory also accepts PEM, and ignores bytes after the end.
+            // Require the input to be exactly the certificate's DER encoding. CertificateFactory alone would also
+            // accept PEM or trailing bytes.
             if (!Arrays.equals(certificate.getEncoded(), der)) {
                 throw new CertificateException("expected exactly one DER-encoded certificate");
             }

@@ -19,15 +19,21 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies certificate chains. Two kinds are valid: a member's certificate signed by the authority; and a member's
- * certificate signed by the key of a join token, followed by the token's certificate, which the authority signed. Host
- * names and dates are ignored; {@link Grant#mayJoin} checks the one date that matters. Immutable.
+ * Verifies certificate chains. Two kinds of chain are valid:
+ *
+ * <ul>
+ * <li>A member certificate signed by the authority.
+ * <li>A member certificate followed by the certificate of a join token. The token's key signs the member certificate,
+ * and the authority signs the token's certificate.
+ * </ul>
+ *
+ * <p>Host names and dates are ignored; {@link Grant#mayJoin} checks the one date that matters. Immutable.
  *
  * @param trusted the trusted authorities
  */
 record ChainVerifier(List<ClusterAuthority> trusted) {
     private static final int MAX_CHAIN = 2;
-    /** Version 3, as the JDK counts. */
+    /** X.509 version 3, as reported by the JDK. */
     private static final int VERSION = 3;
 
     ChainVerifier {
@@ -35,10 +41,10 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
     }
 
     /**
-     * What a chain proves about its owner. The TLS handshake has to prove that the owner has the key of the first
-     * certificate.
+     * Verifies a chain and returns its owner's identity. The TLS handshake must separately prove possession of the leaf
+     * certificate's key.
      *
-     * @param chain the member's certificate first; not trusted yet
+     * @param chain the untrusted chain, leaf first
      * @throws TrustException if the chain is invalid
      */
     VerifiedMember verify(X509Certificate @Nullable [] chain) throws TrustException {
@@ -48,7 +54,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
         if (chain.length > MAX_CHAIN) {
             throw malformed("the peer presented " + chain.length + " certificates, but the limit is " + MAX_CHAIN);
         }
-        // Cheap checks come before the signatures.
+        // Check the format first, because verifying signatures is expensive.
         for (X509Certificate certificate : chain) {
             checkForm(certificate);
         }
@@ -64,7 +70,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
         return proof(member, top, extension, authority);
     }
 
-    /** The same for the other side of a finished handshake. */
+    /** Verifies the peer's chain from a completed handshake and returns the peer's identity. */
     VerifiedMember verify(SSLSession session) throws TrustException {
         return verify(chainOf(session));
     }
@@ -81,9 +87,9 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
     }
 
     /**
-     * What the certificate of a join token proves about the owner of its key.
+     * Verifies the certificate of a join token and returns the identity of its key's owner.
      *
-     * @param certificate not trusted yet
+     * @param certificate the untrusted certificate
      */
     VerifiedMember verifyToken(X509Certificate certificate) throws TrustException {
         checkForm(certificate);
@@ -102,7 +108,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
                 new CredentialRef(credential, authority.fingerprint()));
     }
 
-    /** The digits of {@link #memberId}, as a {@link CredentialRef#id}. */
+    /** Returns the {@link #memberId} of a key in the format of a {@link CredentialRef#id}. */
     static String keyId(PublicKey key) {
         return memberId(key).toString().replace("-", "");
     }
@@ -120,7 +126,11 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
         return extension.get();
     }
 
-    /** The owner of a token can put anything into the certificates that it signs, so only their keys are used. */
+    /**
+     * Verifies a member certificate that was signed with a join token's key. The token holder creates this certificate
+     * and could put any permissions in it. Only the public key is therefore taken from the member certificate, and the
+     * permissions come from the token's certificate.
+     */
     private static void checkUnderToken(X509Certificate member, X509Certificate token) throws TrustException {
         if (!member.getIssuerX500Principal().equals(token.getSubjectX500Principal())) {
             throw malformed("its certificate does not match its token");
@@ -167,7 +177,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
         try {
             certificate.verify(signer);
         } catch (GeneralSecurityException | RuntimeException e) {
-            // The JDK's provider declares the first exception, but may throw others for malformed bytes.
+            // Also catch RuntimeException, which the JDK may throw for a malformed certificate.
             throw malformed("the signature of its certificate is invalid");
         }
     }

@@ -6,18 +6,25 @@ import java.util.Optional;
 /**
  * Crockford's base 32 (without i, l, o and u) with four check characters.
  *
- * <p>The check characters are a shortened Reed-Solomon code over GF(32) with the generator (x−1)(x−α)(x−α²)(x−α³). Its
- * minimum distance is five. So for texts of up to 31 characters it detects up to four wrong characters anywhere, and
- * therefore every swap of two characters. One in 2^20 of all other texts of the same length passes. The length detects
- * a missing or additional character.
+ * <p>In a text of up to 31 characters, the check detects any four or fewer wrong characters, including two swapped
+ * ones. A text with more errors passes with a probability of one in 2^20. Missing or extra characters are detected by
+ * checking the length.
+ *
+ * <p>The check characters are a shortened Reed-Solomon code over GF(32) with the generator (x−1)(x−α)(x−α²)(x−α³) and a
+ * minimum distance of five.
  */
 final class CheckedBase32 {
     static final int CHECK_CHARS = 4;
-    /** Longest text including the check characters: the length of the code, 2^5 − 1. */
+    /**
+     * Maximum text length, including the check characters. This is the block length of the Reed-Solomon code, 2^5 − 1.
+     */
     static final int MAX_CHARS = 31;
 
     private static final String ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
-    /** x^5 + x^2 + 1. It is primitive over GF(2), so the powers of α = 2 are all elements of GF(32) except zero. */
+    /**
+     * The polynomial x^5 + x^2 + 1, which defines multiplication in GF(32). It is primitive, so every nonzero element
+     * is a power of α = 2.
+     */
     private static final int POLYNOMIAL = 0b100101;
 
     private static final int FIELD = 32;
@@ -78,7 +85,7 @@ final class CheckedBase32 {
         return Optional.of(canonical.toString());
     }
 
-    /** Remainder of the division by the generator, highest power first. */
+    /** Returns the remainder of the division by the generator polynomial, highest power first. */
     private static int[] remainder(int[] dividend) {
         int[] rest = dividend.clone();
         for (int i = 0; i + CHECK_CHARS < rest.length; i++) {
@@ -90,7 +97,7 @@ final class CheckedBase32 {
         return Arrays.copyOfRange(rest, rest.length - CHECK_CHARS, rest.length);
     }
 
-    /** The generator polynomial: monic, highest power first. */
+    /** Computes the monic generator polynomial, highest power first. */
     private static int[] generator() {
         int[] product = {1};
         int root = 1;

@@ -7,8 +7,9 @@ import java.util.Optional;
 import java.util.zip.CRC32;
 
 /**
- * The text form of tokens and invitations: a payload and its CRC-32, in base64url (RFC 4648, 5) without padding. CRC-32 detects every
- * change within 32 neighbouring bits, so every wrong character and every swap of neighbours, and almost all other changes. Stateless.
+ * Encodes tokens and invitations as a payload followed by its CRC-32, in unpadded base64url (RFC 4648, 5). CRC-32
+ * detects any error within 32 consecutive bits, which includes a wrong character or two swapped neighbours, and almost
+ * all other errors. Stateless.
  */
 final class CheckedBase64 {
     private CheckedBase64() {}
@@ -21,7 +22,7 @@ final class CheckedBase64 {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(checked.array());
     }
 
-    /** The payload; empty if the text is not exactly what {@link #encode} makes. */
+    /** Returns the payload, or empty if the text is not exactly an output of {@link #encode}. */
     static Optional<byte[]> decode(String text) {
         byte[] checked;
         try {
@@ -33,7 +34,7 @@ final class CheckedBase64 {
         return encode(payload).equals(text) ? Optional.of(payload) : Optional.empty();
     }
 
-    /** The next bytes of a payload. */
+    /** Reads the next {@code length} bytes from the buffer. */
     static byte[] take(ByteBuffer from, int length) {
         byte[] bytes = new byte[length];
         from.get(bytes);

@@ -26,7 +26,10 @@ record ClusterAuthority(PublicKey key, String fingerprint, X500Principal name, X
         return new ClusterAuthority(key, fingerprint, name, CertificateWriter.unsigned(name, key));
     }
 
-    /** The start of the fingerprint. Distinguishes a few authorities, and may be public. */
+    /**
+     * Returns a short prefix of the fingerprint. It is enough to distinguish a few CAs and is safe to send in clear
+     * text.
+     */
     String hint() {
         return fingerprint.substring(0, HINT_CHARS);
     }
@@ -35,7 +38,7 @@ record ClusterAuthority(PublicKey key, String fingerprint, X500Principal name, X
         return HexFormat.of().formatHex(P256.fingerprint(key), 0, FINGERPRINT_BYTES);
     }
 
-    /** Whether this can be the name of a cluster's authority. */
+    /** Returns whether the name has the format of a cluster CA's name. */
     static boolean isName(X500Principal name) {
         return NAME.matcher(name.getName()).matches();
     }

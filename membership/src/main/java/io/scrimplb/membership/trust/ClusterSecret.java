@@ -14,24 +14,27 @@ import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The secret that all members of a cluster share. {@link #toString()} does not show it. Immutable.
+ * The secret that all members of a cluster share. It is either generated or chosen by a person. {@link #toString()}
+ * does not reveal it. Immutable.
  *
- * <p>A generated secret is {@code scrimp-secret-}, 26 characters of base 32 (130 bits) and four check characters; see
- * {@link CheckedBase32} for the typing errors that they detect. A typing error in the prefix is also detected, so that
- * the text does not pass for a secret that a person chose.
+ * <p>A generated secret consists of {@code scrimp-secret-}, 26 characters of base 32 (130 bits) and four {@link
+ * CheckedBase32} check characters. A mistyped copy is rejected rather than taken for a human-chosen secret, even if the
+ * error is in the prefix.
  */
 public final class ClusterSecret {
     static final String PREFIX = "scrimp-secret-";
-    /** Begin of the tokens for the admin API, so that none is taken for a secret. */
+    /** The prefix of admin API tokens, defined here so that such a token is never accepted as a secret. */
     public static final String API_TOKEN_PREFIX = "scrimp-api-";
     /** Length of {@link #keyingMaterial()} for a secret that a person chose. */
     private static final int STRETCHED_BYTES = 32;
 
     private static final int ITERATIONS = 200_000;
     /**
-     * Fixed, because the secret is all that members share before they connect: there is no place for a random salt. It
-     * names the product, so a table of guesses for other products is useless. One table would still work for all
-     * clusters of this product. That is why short secrets are refused and generated ones are recommended.
+     * The salt for key stretching. It must be fixed, because members have to derive the same key before they can
+     * communicate.
+     *
+     * <p>An attacker could therefore precompute one table of guesses for all Scrimp LB clusters. This is why short
+     * secrets are rejected and generated secrets are recommended.
      */
     private static final String STRETCHING_SALT = "scrimp-lb cluster-secret v1";
 
@@ -45,7 +48,7 @@ public final class ClusterSecret {
     private final String text;
     private final boolean generated;
 
-    /** The result of {@link #stretched}, because it takes so long; null before the first use. */
+    /** The cached result of the slow key stretching; null until first use. */
     private volatile byte @Nullable [] stretched;
 
     private volatile @Nullable KeyPair authorityKey;
@@ -66,12 +69,12 @@ public final class ClusterSecret {
     }
 
     /**
-     * Parses a generated secret, or one of 20 or more characters that a person chose. Ignores white space around it. In
-     * a secret that a person chose, the Unicode normal form does not matter (NFC, as in RFC 8265, 4.2), but upper and
-     * lower case do.
+     * Parses a secret, ignoring surrounding white space. The secret is either generated or chosen by a person. A chosen
+     * secret needs at least 20 characters and is case-sensitive. Its Unicode normal form does not matter (NFC, as in
+     * RFC 8265, 4.2).
      *
      * @param allowWeak whether to accept shorter and patterned secrets
-     * @throws SecretException if the secret is empty, weak, or a generated one with a typing error. The message starts
+     * @throws SecretException if the secret is empty or weak, or if a generated secret was mistyped. The message starts
      *     with {@code cluster-secret:}
      */
     public static ClusterSecret parse(String text, boolean allowWeak) throws SecretException {
@@ -99,7 +102,8 @@ public final class ClusterSecret {
         if (body.isPresent() && lower.length() == PREFIX.length() + BODY_CHARS && lower.startsWith(PREFIX)) {
             return new ClusterSecret(PREFIX + body.get(), true);
         }
-        // Valid check characters after a wrong prefix are no coincidence: one text in a million has them.
+        // Reject a generated secret with a mistyped prefix, instead of accepting it as a human-chosen secret. A valid
+        // checksum identifies a generated secret, because other text has only a one in a million chance of passing.
         if (body.isPresent() || resemblesPrefix(lower)) {
             throw refused("it contains a typing error; copy the exact output of 'scrimp secret', which is " + PREFIX
                     + " and " + BODY_CHARS + " characters");
@@ -112,14 +116,14 @@ public final class ClusterSecret {
         return new ClusterSecret(own, false);
     }
 
-    /** The secret as text. Only for the person who asked for a new one. */
+    /** Returns the secret in plain text. It must not be logged or shown to anyone but the user who requested it. */
     public String reveal() {
         return text;
     }
 
     /**
-     * The input for key derivation. For a secret that a person chose, this is PBKDF2 with HMAC-SHA-256 (RFC 8018, 5.2),
-     * which takes up to half a second. A generated secret cannot be guessed and is used as it is.
+     * Returns the input for key derivation. A human-chosen secret is stretched with PBKDF2 and HMAC-SHA-256 (RFC 8018,
+     * 5.2), which takes up to half a second. A generated secret cannot be guessed and is used directly.
      */
     byte[] keyingMaterial() {
         if (generated) {
@@ -134,16 +138,20 @@ public final class ClusterSecret {
     }
 
     /**
-     * A key for something else than the certificates of the members. Who sees what was made with it can guess the secret
-     * only as slowly as somebody who recorded a handshake.
+     * Derives a key from the secret for a purpose other than member certificates. The secret is stretched in the same
+     * way as for certificates. An attacker therefore cannot guess the secret any faster from this key than from a
+     * recorded handshake.
      *
-     * @param purpose different purposes give independent keys
+     * @param purpose a label; different purposes yield independent keys
      */
     public byte[] deriveKey(String purpose) {
         return Hkdf.derive(KEY_SALT, keyingMaterial(), purpose, KEY_BYTES);
     }
 
-    /** As {@link CredentialRef#authority} of everything that is signed with this secret. The first call takes up to half a second. */
+    /**
+     * Returns the {@link CredentialRef#authority} of all credentials signed with this secret. The first call takes up
+     * to half a second.
+     */
     public String fingerprint() {
         String known = fingerprint;
         if (known == null) {
@@ -200,7 +208,7 @@ public final class ClusterSecret {
         return "ClusterSecret[masked]";
     }
 
-    /** Whether the text starts with the prefix, except for at most two wrong characters. */
+    /** Returns whether the text starts with the prefix, allowing up to two wrong characters. */
     private static boolean resemblesPrefix(String lower) {
         int different = 0;
         for (int i = 0; i < PREFIX.length(); i++) {

@@ -40,9 +40,12 @@ public final class Credentials {
     private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
 
     /**
-     * @param own the preferred identity first; never empty
-     * @param retired identities of secrets that are no longer accepted, for machines that return with one of them
-     * @param signers by fingerprint of the authority; empty for a member with a join token
+     * The current certificates and signing keys.
+     *
+     * @param own this process's identities in order of preference; never empty
+     * @param retired the identities that are based on retired secrets. They are presented to returning machines that do
+     *     not know a current secret
+     * @param signers the signers by CA fingerprint; empty for a member with a join token
      */
     private record State(List<Identity> own, List<Identity> retired, Map<String, CertificateSigner> signers) {
         ChainVerifier verifier() {
@@ -63,9 +66,10 @@ public final class Credentials {
     }
 
     /**
-     * For a member with the cluster secret. Takes up to half a second for each secret that a person chose.
+     * Creates the credentials of a member with the cluster secret. This takes up to half a second per human-chosen
+     * secret.
      *
-     * @param previous accepted and used as well while the secret is being changed; null if it is not
+     * @param previous the old secret, which is also accepted and used during a rotation; otherwise null
      */
     public static Credentials of(ClusterSecret secret, @Nullable ClusterSecret previous) {
         return of(
@@ -75,15 +79,17 @@ public final class Credentials {
     }
 
     /**
-     * @param accepted the preferred one first; at least one
-     * @param retired only shown to an {@link EnrollmentClient}
-     * @param credential the id by which this member is revoked; empty for that of this process
+     * Creates the credentials of a member with one or more secrets.
+     *
+     * @param accepted the accepted secrets in order of preference; at least one
+     * @param retired old secrets, used only to authenticate to an {@link EnrollmentClient}
+     * @param credential the id with which this member can be revoked, or empty to use the id of this process
      */
     public static Credentials of(List<ClusterSecret> accepted, List<ClusterSecret> retired, String credential) {
         return new Credentials(key -> stateOf(key, accepted, retired, credential));
     }
 
-    /** For a member with a join token. */
+    /** Creates the credentials of a member with a join token. */
     public static Credentials of(JoinToken token) {
         return new Credentials(key -> stateOf(key, token));
     }
@@ -109,24 +115,28 @@ public final class Credentials {
         return new State(List.of(new Identity(token.authority(), chain)), List.of(), Map.of());
     }
 
-    /** Changes to a new secret, and no longer accepts any other. The member keeps its id and its connections. */
+    /** Switches to a new secret and stops accepting all others. The member keeps its id and connections. */
     public synchronized void use(ClusterSecret secret, List<ClusterSecret> retired, String credential) {
         state = stateOf(key.getPublic(), List.of(secret), retired, credential);
         generation++;
     }
 
-    /** The same for a member with a join token. */
+    /** Switches to a new join token. The member keeps its id and connections. */
     public synchronized void use(JoinToken token) {
         state = stateOf(key.getPublic(), token);
         generation++;
     }
 
-    /** Grows with each {@link #use}. */
+    /** Returns a counter that is incremented by each call to {@link #use}. */
     public int generation() {
         return generation;
     }
 
-    /** @param check whether the credential with an id is revoked; called on event loops */
+    /**
+     * Sets the revocation check.
+     *
+     * @param check tests whether a credential id is revoked; called on event loops
+     */
     public void revocations(Predicate<String> check) {
         revoked = check;
     }
@@ -135,23 +145,23 @@ public final class Credentials {
         return revoked.test(credential.id());
     }
 
-    /** Whether certificates of the authority with this fingerprint are accepted now. */
+    /** Returns whether the CA with the given fingerprint is currently trusted. */
     public boolean accepts(String authority) {
         return state.own().stream()
                 .anyMatch(one -> one.authority().fingerprint().equals(authority));
     }
 
-    /** First 128 bits of the SHA-256 of the public key. */
+    /** Returns the member id, which is the first 128 bits of the public key's SHA-256 hash. */
     public UUID memberId() {
         return memberId;
     }
 
-    /** The key of this process. */
+    /** Returns the key of this process. */
     public MachineKey key() {
         return new MachineKey(key);
     }
 
-    /** Whether this process has a join token and no secret. */
+    /** Returns whether this process has a join token instead of the secret. */
     public boolean hasToken() {
         return state.signers().isEmpty();
     }
@@ -176,7 +186,7 @@ public final class Credentials {
         return TlsEngines.server(chooser(now.own()), new MemberTrustManager(now.verifier()), protocols);
     }
 
-    /** Creates the engine for the connection of an {@link EnrollmentClient}. Strangers can finish its handshake. */
+    /** Creates the server engine for an {@link EnrollmentClient}. Untrusted clients can complete this handshake. */
     public SSLEngine enrollmentEngine() {
         State now = state;
         List<Identity> all =
@@ -184,7 +194,11 @@ public final class Credentials {
         return TlsEngines.server(chooser(all), new TlsEngines.AnyKey(), List.of(EnrollmentClient.PROTOCOL));
     }
 
-    /** @param session of a finished handshake of {@link #enrollmentEngine} */
+    /**
+     * Identifies the client of an enrollment connection.
+     *
+     * @param session the session of a completed {@link #enrollmentEngine} handshake
+     */
     public Applicant applicantOf(SSLSession session) throws TrustException {
         X509Certificate shown = ChainVerifier.chainOf(session)[0];
         String proved = CheckedBase64.encode(P256.point(shown.getPublicKey()));
@@ -199,10 +213,10 @@ public final class Credentials {
     }
 
     /**
-     * What another TLS library than the JDK's needs for one handshake.
+     * The components that a non-JDK TLS library needs for one handshake.
      *
-     * @param trust does not check ALPN
-     * @param serverName for a client to send
+     * @param trust a trust manager that does not check ALPN
+     * @param serverName the SNI name that a client should send
      */
     public record EngineParts(KeyManager keys, TrustManager trust, SNIServerName serverName) {}
 
@@ -216,23 +230,27 @@ public final class Credentials {
     }
 
     /**
-     * What the other side proved. Fast after a handshake, because the JDK caches verified signatures.
+     * Returns the peer's verified identity. This is fast after a handshake, because the JDK caches verified signatures.
      *
-     * @param session of a finished handshake
+     * @param session the session of a completed handshake
      */
     public VerifiedMember proofOf(SSLSession session) throws TrustException {
         return state.verifier().verify(session);
     }
 
-    /** The preferred certificates of this process in DER, for members with which it has made its handshake before a {@link #use}. */
+    /**
+     * Returns this process's preferred certificate chain in DER, to be sent to peers that connected before the last
+     * {@link #use}.
+     */
     public List<byte[]> chain() {
         return state.own().get(0).chain().stream().map(CertificateWriter::der).toList();
     }
 
     /**
-     * What the {@link #chain} of another member says. The caller has to compare the member id with the one that a handshake has proved.
+     * Verifies another member's {@link #chain}. The caller must check that the member id matches the id authenticated
+     * by the handshake.
      *
-     * @param chain not trusted yet
+     * @param chain the untrusted chain
      */
     public VerifiedMember verify(List<byte[]> chain) throws TrustException {
         List<X509Certificate> certificates = new ArrayList<>();
@@ -253,17 +271,17 @@ public final class Credentials {
         }
     }
 
-    /** Whether this member has the cluster secret, and so can {@link #certify}. */
+    /** Returns whether this member has the cluster secret and can therefore call {@link #certify}. */
     public boolean canCertify() {
         return !hasToken();
     }
 
     /**
-     * Signs a new certificate for a member that joined with a token. It has the role and claims of the token but does
-     * not expire, so the member can reconnect as long as its process runs. The caller has to check first whether the
-     * token has expired.
+     * Issues a certificate for a member that joined with a token. The certificate has the same role and claims as the
+     * token but does not expire, so the member can reconnect for as long as its process runs. The caller must first
+     * check that the token has not expired.
      *
-     * @param proof of {@link #proofOf} for a member with a role
+     * @param proof the result of {@link #proofOf} for a member with a join token
      * @throws IllegalStateException if {@link #canCertify} is false
      */
     public byte[] certify(VerifiedMember proof) {
@@ -281,11 +299,10 @@ public final class Credentials {
     }
 
     /**
-     * Uses a certificate that {@link #certify} created, in place of the join token's. Applies to handshakes that start
-     * later.
+     * Uses a certificate from {@link #certify} instead of the join token's certificate in future handshakes.
      *
-     * @param certificate not trusted yet
-     * @throws TrustException if it is for another key or from another authority, or if this process has no join token
+     * @param certificate the untrusted certificate
+     * @throws TrustException if it is for a different key or from a different CA, or if this process has no join token
      */
     public synchronized void adopt(byte[] certificate) throws TrustException {
         if (!hasToken()) {
@@ -300,8 +317,8 @@ public final class Credentials {
     }
 
     /**
-     * Performs a handshake with itself, so that the first real one does not have to wait some 300 ms for the JDK's
-     * initialisation. Ignores errors, which the real handshake will report.
+     * Runs an in-memory TLS handshake to initialise the JDK's TLS code, which saves the first real handshake about 300
+     * ms. Errors are ignored, because the real handshake will report them.
      */
     public void warmUp() {
         try {

@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
- * Writes DER (ITU-T X.690), as far as small certificates need it. Appends values in the order of the calls. A container
- * takes a function that writes its content. Not thread-safe.
+ * Writes the subset of DER (ITU-T X.690) that small certificates need. Each call appends one value. Methods for
+ * container types, such as SEQUENCE, take a function that writes the nested values. Not thread-safe.
  */
 public final class DerWriter {
     private static final int BOOLEAN = 0x01;
@@ -20,12 +20,12 @@ public final class DerWriter {
     private static final int GENERALIZED_TIME = 0x18;
     private static final int SEQUENCE = 0x30;
     private static final int SET = 0x31;
-    /** Context-specific and constructed. */
+    /** The tag bits for a context-specific, constructed value. */
     private static final int EXPLICIT = 0xa0;
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream(512);
 
-    /** The bytes that a function writes. */
+    /** Returns the bytes that {@code content} writes to a new writer. */
     public static byte[] bytesOf(Consumer<DerWriter> content) {
         DerWriter writer = new DerWriter();
         content.accept(writer);
@@ -40,7 +40,7 @@ public final class DerWriter {
         return value(SET, bytesOf(content));
     }
 
-    /** {@code [tag] EXPLICIT}. */
+    /** Appends a {@code [tag] EXPLICIT} value. */
     public DerWriter explicit(int tag, Consumer<DerWriter> content) {
         return value(EXPLICIT | tag, bytesOf(content));
     }
@@ -53,7 +53,7 @@ public final class DerWriter {
         return value(INTEGER, value.toByteArray());
     }
 
-    /** All bits of whole bytes. */
+    /** Appends a BIT STRING with no unused bits. */
     public DerWriter bitString(byte[] bytes) {
         byte[] content = new byte[bytes.length + 1];
         System.arraycopy(bytes, 0, content, 1, bytes.length);
@@ -69,21 +69,27 @@ public final class DerWriter {
     }
 
     /**
-     * @param text {@code YYMMDDhhmmssZ}
+     * Appends a UTCTime.
+     *
+     * @param text the time as {@code YYMMDDhhmmssZ}
      */
     public DerWriter utcTime(String text) {
         return value(UTC_TIME, text.getBytes(StandardCharsets.US_ASCII));
     }
 
     /**
-     * @param text {@code YYYYMMDDhhmmssZ}
+     * Appends a GeneralizedTime.
+     *
+     * @param text the time as {@code YYYYMMDDhhmmssZ}
      */
     public DerWriter generalizedTime(String text) {
         return value(GENERALIZED_TIME, text.getBytes(StandardCharsets.US_ASCII));
     }
 
     /**
-     * @param dotted {@code 1.2.840…}; arcs of any size
+     * Appends an object identifier.
+     *
+     * @param dotted the OID in dotted notation, such as {@code 1.2.840}; arcs may be arbitrarily large
      */
     public DerWriter oid(String dotted) {
         String[] arcs = dotted.split("\\.", -1);
@@ -112,7 +118,9 @@ public final class DerWriter {
         return this;
     }
 
-    /** X.690, 8.1.3: one byte below 128, else the number of bytes and the bytes. */
+    /**
+     * Writes a length (X.690, 8.1.3). A length below 128 takes one byte; a larger length is preceded by its byte count.
+     */
     private void length(int length) {
         if (length < 0x80) {
             out.write(length);
@@ -125,7 +133,7 @@ public final class DerWriter {
         }
     }
 
-    /** X.690, 8.19.2: seven bits a byte, the highest bit set in all but the last. */
+    /** Writes a number with seven bits per byte, setting the high bit in all bytes but the last (X.690, 8.19.2). */
     private static void base128(BigInteger number, ByteArrayOutputStream to) {
         int groups = Math.max(1, (number.bitLength() + 6) / 7);
         for (int group = groups - 1; group >= 0; group--) {

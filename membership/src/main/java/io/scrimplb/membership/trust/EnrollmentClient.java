@@ -12,9 +12,10 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
 /**
- * Asks a load balancer for a credential, at its cluster port. The connection is TLS 1.3 with the ALPN name {@value #PROTOCOL}. The load
- * balancer proves that it has the secret that the client knows of, even if that has been rotated since. The client proves that it has a key.
- * Then each side sends one control frame. Immutable.
+ * Requests a credential from a load balancer's cluster port, using TLS 1.3 with the ALPN name {@value #PROTOCOL}. In
+ * the handshake, the load balancer proves that it has the cluster secret that the client expects, even if that secret
+ * has since been rotated. The client proves that it owns its private key. Each side then sends one control frame.
+ * Immutable.
  */
 public final class EnrollmentClient {
     public static final String PROTOCOL = "scrimp-enroll";
@@ -36,20 +37,21 @@ public final class EnrollmentClient {
         this.id = ChainVerifier.keyId(certificate.getPublicKey());
     }
 
-    /** Of the key that the handshake proves, as {@link MachineKey#id}. */
+    /** Returns the {@link MachineKey#id} of the key with which this client authenticates. */
     public String id() {
         return id;
     }
 
     /**
-     * Sends a request and returns the answer. Blocks for some seconds.
+     * Sends a request and returns the response. May block for several seconds.
      *
      * @param request at most 8 kB
-     * @throws TrustException if whoever answers is no load balancer of the cluster. The request was not sent then
-     * @throws IOException if nobody answers in time
+     * @throws TrustException if the peer is not a load balancer of the cluster, in which case the request is not sent
+     * @throws IOException if no response arrives in time
      */
     public byte[] ask(InetSocketAddress address, byte[] request) throws IOException, TrustException {
-        // Decides after the handshake, in which the client shows nothing but a certificate.
+        // The server's certificate is checked after the TLS handshake, but before the request is sent. An impostor
+        // would see only the client's certificate.
         try (SSLSocket socket = TlsEngines.socket(keys, verifier.trusted(), PROTOCOL)) {
             socket.connect(address, CONNECT_MILLIS);
             socket.setSoTimeout(READ_MILLIS);

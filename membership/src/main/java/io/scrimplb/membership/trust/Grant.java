@@ -6,25 +6,28 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What the certificate of a member allows.
+ * The permissions in a member's certificate.
  *
- * @param role the only allowed role; empty for a member with the cluster secret, which may have any
- * @param claims limits for its applications
- * @param joinsUntil expiry of its join token; empty for none
+ * @param role the only allowed role; empty for a member with the cluster secret, which may have any role
+ * @param claims the limits on the member's applications
+ * @param joinsUntil the expiry of the member's join token, if any
  */
 public record Grant(Optional<Role> role, Claims claims, Optional<Instant> joinsUntil) {
-    /** For a member with the cluster secret, and for every member of a cluster without a secret. */
+    /** The unrestricted grant of members with the cluster secret, and of all members in a cluster without a secret. */
     public static final Grant FULL = new Grant(Optional.empty(), Claims.UNLIMITED, Optional.empty());
 
-    /** Stands for no expiry in the certificate of a machine. */
+    /** The expiry value that marks an enrolled machine's certificate as never expiring. */
     static final Instant FOREVER = Instant.ofEpochSecond(GrantExtension.MAX_SECOND);
 
-    /** Whether it belongs to a machine that has enrolled, and not to a token that a person has made. */
+    /** Returns whether this grant belongs to an enrolled machine rather than a user-created token. */
     public boolean isOfMachine() {
         return joinsUntil.equals(Optional.of(FOREVER));
     }
 
-    /** Whether the member may join at this time. A member that joined before may stay. */
+    /**
+     * Returns whether the member may join at the given time. Members that have already joined are not affected by
+     * expiry.
+     */
     public boolean mayJoin(Instant now) {
         return joinsUntil.isEmpty() || now.isBefore(joinsUntil.get());
     }

@@ -25,19 +25,20 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate extension that contains a {@link Grant}: a small JSON object in a UTF8String. Unknown fields are
- * refused, because they might be limits.
+ * The certificate extension that carries a {@link Grant} as a small JSON object in a UTF8String. An unknown field
+ * causes the certificate to be rejected, because the field might be a restriction that this version cannot enforce.
  *
- * @param kind type of the certificate
- * @param grant for a member: everything, or a role without expiry. For a token: a role with expiry
- * @param credential the id by which it is revoked; empty for that of the certificate's own key
+ * @param kind the certificate type
+ * @param grant the permissions. A member certificate has either full permissions or a role without an expiry time. A
+ *     token certificate has a role and an expiry time
+ * @param credential the id used for revocation, or empty to use the id of the certificate's key
  */
 record GrantExtension(Kind kind, Grant grant, String credential) {
-    /** An arc below 2.25, where every UUID is a valid arc (ITU-T X.667, 7). This one is random. */
+    /** The extension's OID, formed from a random UUID under the arc 2.25 (ITU-T X.667, 7). */
     static final String OID = "2.25.212827141082902902559184659398667506704";
-    /** Most domains, port ranges and address ranges in one certificate, each. */
+    /** Maximum length of each of a certificate's lists of domains, port ranges and address ranges. */
     static final int MAX_CLAIMS = 64;
-    /** Largest certificate, bytes of DER. With long domains, a token has room for fewer of them. */
+    /** Maximum DER size of a certificate. If domains are long, this limits how many fit in a token. */
     static final int MAX_CERTIFICATE_BYTES = 8 * 1024;
 
     private static final int VERSION = 1;
@@ -48,7 +49,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     private static final String LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
     private static final Pattern DOMAIN = Pattern.compile("(?:\\*\\.)?" + LABEL + "(?:\\." + LABEL + ")*");
     private static final Pattern PORTS = Pattern.compile("([1-9][0-9]{0,4})(?:-([1-9][0-9]{0,4}))?");
-    /** Bytes of tag and length, for DER values of up to 127 and up to 65,535 bytes. */
+    /** The tag and length take 2 bytes for DER values up to 127 bytes, and 4 bytes for values up to 65,535 bytes. */
     private static final int MIN_HEADER = 2;
 
     private static final int MAX_HEADER = 4;
@@ -65,7 +66,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     enum Kind {
         /** The certificate of a process in the cluster. */
         MEMBER,
-        /** The certificate of a join token. Its key signs certificates of members, which get its grant. */
+        /** The certificate of a join token. Its key signs member certificates, which inherit its grant. */
         TOKEN
     }
 
@@ -84,7 +85,10 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         this(kind, grant, "");
     }
 
-    /** Why claims do not fit into a certificate, as the end of a sentence; empty if they do. */
+    /**
+     * Returns a phrase explaining why a token's lists of allowed domains, ports and addresses cannot be put in a
+     * certificate, or empty if they can.
+     */
     static Optional<String> broken(Claims claims) {
         if (claims.domains().size() > MAX_CLAIMS) {
             return Optional.of("has more than " + MAX_CLAIMS + " domains");
@@ -103,7 +107,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         return Optional.empty();
     }
 
-    /** The content of the extension, in DER. */
+    /** Returns the DER-encoded value of the extension. */
     byte[] encoded() {
         Role role = grant.role().orElse(null);
         Claims claims = grant.claims();
@@ -176,7 +180,8 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
                         + VERSION + "; upgrade the older of the two members");
             }
             Fields fields = JsonBinding.STANDARD.fromTree(json, Fields.class);
-            // The binding ignores unknown fields and nulls. They are found here, because they are not written back.
+            // Reject unknown fields and nulls. Parsing silently drops them, so serialize the result and compare it with
+            // the input.
             if (!MAPPER.readTree(JsonBinding.STANDARD.toText(fields)).equals(json)) {
                 throw malformed("has unknown or empty fields");
             }
@@ -218,7 +223,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         }
     }
 
-    /** The content of a DER value. Valid only if encoding it again gives the same bytes. */
+    /** Returns the content of a DER value. The value is accepted only if re-encoding it yields the same bytes. */
     private static byte[] content(byte[] der, int tag) throws TrustException {
         for (int header = MIN_HEADER; header <= Math.min(MAX_HEADER, der.length); header++) {
             byte[] content = Arrays.copyOfRange(der, header, der.length);

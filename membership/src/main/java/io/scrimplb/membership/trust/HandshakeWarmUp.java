@@ -7,12 +7,12 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 
 /**
- * Performs a handshake between two engines in memory, because the first one in a process takes the JDK some 300 ms
- * longer. The result is not used.
+ * Warms up the JDK's TLS code with a throwaway handshake between two in-memory engines. The first handshake in a
+ * process takes about 300 ms longer than later ones.
  */
 final class HandshakeWarmUp {
     private static final List<String> PROTOCOLS = List.of("warm-up");
-    /** A handshake takes some ten steps. */
+    /** Upper bound on the steps. A handshake normally takes about ten. */
     private static final int MAX_STEPS = 100;
 
     private final SSLEngine client;

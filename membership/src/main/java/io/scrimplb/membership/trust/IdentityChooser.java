@@ -16,17 +16,16 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the certificate that the other side trusts. So members that have two secrets, while the secret is being
- * changed, can connect to members that have only one of them. The client names its trusted authorities in the server
- * name (RFC 6066, 3), in a form that is no real host name. The server names its own in the certificate request.
- * Immutable.
+ * Selects the certificate that the peer trusts. This lets a member with two secrets during a rotation connect to
+ * members that have only one of them. The client encodes its trusted CAs in the SNI name (RFC 6066, 3), which is not a
+ * real host name. The server lists its trusted CAs in the certificate request. Immutable.
  */
 final class IdentityChooser extends X509ExtendedKeyManager {
     /**
-     * A certificate chain of this process. It has one for each authority, all for the same key.
+     * A certificate chain of this process. There is one chain per CA, and all certify the same key.
      *
-     * @param authority that signed it
-     * @param chain the certificate of this process, followed by that of the join token if there is one
+     * @param authority the issuing CA
+     * @param chain this process's certificate, followed by the join token's certificate if there is one
      */
     record Identity(ClusterAuthority authority, List<X509Certificate> chain) {
         Identity {
@@ -39,7 +38,7 @@ final class IdentityChooser extends X509ExtendedKeyManager {
     private static final String HINT_SEPARATOR = "-";
 
     private final PrivateKey key;
-    /** The preferred one first; never empty. An alias is an index in this list. */
+    /** The identities in order of preference; never empty. A key alias is an index into this list. */
     private final List<Identity> identities;
 
     IdentityChooser(PrivateKey key, List<Identity> identities) {
@@ -47,7 +46,7 @@ final class IdentityChooser extends X509ExtendedKeyManager {
         this.identities = List.copyOf(identities);
     }
 
-    /** The server name that tells a server which authorities a client trusts, the preferred one first. */
+    /** Returns the SNI name that tells a server which CAs the client trusts, in order of preference. */
     static SNIServerName hintAt(List<ClusterAuthority> trusted) {
         return new SNIHostName(
                 trusted.stream().map(ClusterAuthority::hint).collect(Collectors.joining(HINT_SEPARATOR)) + HINT_SUFFIX);
@@ -85,7 +84,7 @@ final class IdentityChooser extends X509ExtendedKeyManager {
                 }
             }
         }
-        // No match. Sends one anyway, so that the server can say what is wrong with it.
+        // Nothing matches. Send the first certificate anyway, so that the server can report what is wrong.
         return "0";
     }
 

@@ -10,14 +10,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a new machine needs to enroll: where the load balancers are, how to recognise them, and a key that they know. What it allows, until
- * when, and whether it was used is known only to the load balancers. {@link #toString()} does not show it. Immutable.
+ * Everything that a new machine needs to enroll: the load balancers' addresses, the CA key for verifying the load
+ * balancers, and a key with which the machine authenticates. Only the load balancers know an invitation's permissions,
+ * its expiry and whether it has been used. {@link #toString()} does not reveal the invitation. Immutable.
  *
- * <p>The text is {@code scrimp-invite-}, followed by this in {@link CheckedBase64}: a version byte, 128 random bits from which the key is
- * derived, the point of the authority's public key, and the addresses in UTF-8 with commas between.
+ * <p>The text form is {@code scrimp-invite-} followed by a {@link CheckedBase64} payload. The payload consists of a
+ * version byte, 128 random bits from which the authentication key is derived, the CA's public key point, and the
+ * comma-separated addresses in UTF-8.
  */
 public final class Invitation {
-    /** Most addresses in one invitation. */
+    /** Maximum number of addresses in an invitation. */
     public static final int MAX_ADDRESSES = 8;
 
     private static final String PREFIX = "scrimp-invite-";
@@ -39,7 +41,11 @@ public final class Invitation {
         this.addresses = List.copyOf(addresses);
     }
 
-    /** @param addresses of load balancers, at least one; those after the first {@value #MAX_ADDRESSES} are left out */
+    /**
+     * Creates an invitation with a new random key.
+     *
+     * @param addresses one or more load balancer addresses; only the first {@value #MAX_ADDRESSES} are used
+     */
     public static Invitation create(ClusterSecret secret, List<Seed> addresses) {
         List<Seed> first = addresses.stream().limit(MAX_ADDRESSES).toList();
         byte[] seed = new byte[SEED_BYTES];
@@ -57,15 +63,16 @@ public final class Invitation {
         return new Invitation(PREFIX + CheckedBase64.encode(payload), seed, secret.authority(), first);
     }
 
-    /** Whether a text begins as an invitation does. */
+    /** Returns whether the text starts with the invitation prefix. */
     public static boolean isMeant(String text) {
         return text.strip().startsWith(PREFIX);
     }
 
     /**
-     * Parses an invitation from an untrusted source. Ignores white space in it.
+     * Parses an invitation from an untrusted source, ignoring white space.
      *
-     * @throws SecretException if the text is none, or has a typing error. The message starts with {@code invitation:}
+     * @throws SecretException if the text is not an invitation or has a typing error. The message starts with {@code
+     *     invitation:}
      */
     public static Invitation parse(String text) throws SecretException {
         if (!isMeant(text) || text.length() > MAX_CHARS) {
@@ -94,7 +101,7 @@ public final class Invitation {
         }
     }
 
-    /** By which the load balancers know it. No secret. */
+    /** Returns the id under which the load balancers store this invitation. The id is not secret. */
     public String id() {
         return key.id();
     }
@@ -107,7 +114,7 @@ public final class Invitation {
         return key.enrollmentClient(authority);
     }
 
-    /** The invitation as text. Only for the person who asked for it. */
+    /** Returns the invitation in plain text. It must be shown only to the user who requested it. */
     public String reveal() {
         return text;
     }

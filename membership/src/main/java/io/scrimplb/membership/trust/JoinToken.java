@@ -15,12 +15,13 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Lets a backend join the cluster without the secret. Contains a certificate with the limits of the backend, its
- * private key, and the public key of the cluster's authority to verify other members. {@link #toString()} does not show
- * it. Immutable.
+ * Lets a backend join the cluster without the secret. A token contains a certificate with the backend's limits, the
+ * matching private key, and the public key of the cluster's CA for verifying other members. {@link #toString()} does
+ * not reveal the token. Immutable.
  *
- * <p>The text is {@code scrimp-token-}, followed by this in {@link CheckedBase64}: a version byte, the scalar of the private key, the
- * point of the authority's public key, and the certificate in DER. The credential of a backend that has enrolled has the same form.
+ * <p>The text form is {@code scrimp-token-} followed by a {@link CheckedBase64} payload. The payload consists of a
+ * version byte, the private key scalar, the CA's public key point, and the DER certificate. The credential of an
+ * enrolled backend uses the same format.
  */
 public final class JoinToken {
     static final String PREFIX = "scrimp-token-";
@@ -76,12 +77,12 @@ public final class JoinToken {
     }
 
     /**
-     * Signs the key of a backend that enrolls. The certificate does not expire.
+     * Issues a non-expiring certificate for the key of an enrolling backend.
      *
-     * @param publicKey as {@link MachineKey#publicKey}
-     * @param credential the id by which it is revoked
-     * @return for {@link #of}; no secret
-     * @throws IllegalArgumentException if the key is malformed, or as {@link #create}
+     * @param publicKey the key in the format of {@link MachineKey#publicKey}
+     * @param credential the id used for revocation
+     * @return the input for {@link #of}, which is not secret
+     * @throws IllegalArgumentException if the key is malformed, or for the same reasons as {@link #create}
      */
     public static byte[] certify(ClusterSecret secret, String publicKey, Claims claims, String credential) {
         Grant grant = new Grant(Optional.of(Role.BACKEND), claims, Optional.of(Grant.FOREVER));
@@ -111,10 +112,10 @@ public final class JoinToken {
     }
 
     /**
-     * The credential of a backend that has enrolled.
+     * Creates the credential of an enrolled backend.
      *
-     * @param certified what {@link #certify} has made
-     * @throws SecretException if that is malformed, or for another key
+     * @param certified the result of {@link #certify}
+     * @throws SecretException if {@code certified} is malformed or belongs to a different key
      */
     public static JoinToken of(MachineKey key, byte[] certified) throws SecretException {
         return parse(encode(ByteBuffer.allocate(1 + P256.SCALAR_BYTES + certified.length)
@@ -177,7 +178,7 @@ public final class JoinToken {
         return new JoinToken(text, proof, authority, certificate, key);
     }
 
-    /** What the token allows. For display; load balancers read it from the certificate. */
+    /** Returns the token's permissions for display. Load balancers enforce them from the certificate. */
     public Grant grant() {
         return proof.grant();
     }
@@ -186,17 +187,17 @@ public final class JoinToken {
         return proof.credential();
     }
 
-    /** Its own key. */
+    /** Returns the token's key pair. */
     public MachineKey key() {
         return new MachineKey(new KeyPair(certificate.getPublicKey(), key));
     }
 
-    /** Lets its holder enroll, or renew the credential. */
+    /** Returns a client with which the token's holder can enroll or renew its credential. */
     public EnrollmentClient enrollmentClient() {
         return new EnrollmentClient(key, certificate, List.of(authority));
     }
 
-    /** The token as text. Only for the person who asked for a new one. */
+    /** Returns the token in plain text. It must not be logged or shown to anyone but the user who requested it. */
     public String reveal() {
         return text;
     }
@@ -209,7 +210,7 @@ public final class JoinToken {
         return certificate;
     }
 
-    /** Signs the certificates of processes that use this token. */
+    /** Returns the signer for the certificates of processes that use this token. */
     CertificateSigner signer() {
         return new CertificateSigner(certificate.getSubjectX500Principal(), key);
     }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A key by which a machine proves to load balancers who it is, whatever the cluster secret is by then. The private part never leaves the
- * machine. {@link #toString()} does not show it. Immutable.
+ * A key pair with which a machine authenticates to load balancers, independently of secret rotations. The private key
+ * never leaves the machine, and {@link #toString()} does not reveal it. Immutable.
  */
 public final class MachineKey {
     private final KeyPair pair;
@@ -26,7 +26,11 @@ public final class MachineKey {
         return new MachineKey(P256.generate());
     }
 
-    /** @throws SecretException if {@link #reveal} has not made the text */
+    /**
+     * Parses the output of {@link #reveal}.
+     *
+     * @throws SecretException if the text is malformed
+     */
     public static MachineKey parse(String text) throws SecretException {
         ByteBuffer bytes = ByteBuffer.wrap(CheckedBase64.decode(text).orElse(new byte[0]));
         try {
@@ -37,7 +41,7 @@ public final class MachineKey {
         }
     }
 
-    /** Both parts as text, for the machine's own file. */
+    /** Returns the private and public key as text, for storage on this machine. */
     public String reveal() {
         return CheckedBase64.encode(ByteBuffer.allocate(P256.SCALAR_BYTES + P256.POINT_BYTES)
                 .put(P256.scalar(pair.getPrivate()))
@@ -45,34 +49,37 @@ public final class MachineKey {
                 .array());
     }
 
-    /** The public part as text. */
+    /** Returns the public key as text. */
     public String publicKey() {
         return CheckedBase64.encode(P256.point(pair.getPublic()));
     }
 
-    /** In the form of a {@link CredentialRef#id}. */
+    /** Returns the key's id, in the format of a {@link CredentialRef#id}. */
     public String id() {
         return ChainVerifier.keyId(pair.getPublic());
     }
 
     /**
-     * The {@link #id} of another machine's key.
+     * Returns the {@link #id} for the text form of a public key.
      *
-     * @throws IllegalArgumentException if {@link #publicKey} has not made the text
+     * @throws IllegalArgumentException if the text is not a valid output of {@link #publicKey}
      */
     public static String idOf(String publicKey) {
         return ChainVerifier.keyId(parsePublic(publicKey));
     }
 
-    /** Proves to a load balancer that the holder of the invitation or token with an id has this key too. */
+    /**
+     * Signs the ID of an invitation or token. The signature proves that the holder of that invitation or token also
+     * owns this key.
+     */
     public String proofFor(String id) {
         return CheckedBase64.encode(P256.sign(pair.getPrivate(), statement(id)));
     }
 
     /**
-     * Whether {@link #proofFor} of a key has made a text.
+     * Verifies a signature created by {@link #proofFor}.
      *
-     * @throws IllegalArgumentException if {@link #publicKey} has not made the key
+     * @throws IllegalArgumentException if the key is not a valid output of {@link #publicKey}
      */
     public static boolean isProof(String proof, String publicKey, String id) {
         return P256.verifies(
@@ -81,12 +88,12 @@ public final class MachineKey {
                 CheckedBase64.decode(proof).orElse(new byte[0]));
     }
 
-    /** No certificate and no signed part of a TLS handshake begins like this. */
+    /** Returns the message to sign. Its prefix prevents confusion with a certificate or signed TLS handshake data. */
     private static byte[] statement(String id) {
         return ("scrimp-lb enrollment with " + id).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Another key that follows from this one, and tells nothing about it. */
+    /** Derives another key deterministically. The derived key reveals nothing about this key. */
     public MachineKey derive(String purpose) {
         byte[] scalar = P256.scalar(pair.getPrivate());
         return new MachineKey(
@@ -103,7 +110,11 @@ public final class MachineKey {
         }
     }
 
-    /** @param secret that a load balancer has to have, or to have had */
+    /**
+     * Returns an enrollment client that authenticates with this key.
+     *
+     * @param secret a current or retired secret that the load balancer must know
+     */
     public EnrollmentClient enrollmentClient(ClusterSecret secret) {
         return enrollmentClient(secret.authority());
     }

@@ -9,8 +9,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts the certificate chains that {@link ChainVerifier} accepts, on both sides of a connection. The JDK adds no
- * checks of its own, such as dates, names or key usage, to an extended trust manager. Immutable.
+ * Validates both client and server certificate chains with a {@link ChainVerifier}. Because this is an extended trust
+ * manager, the JDK does not add its own checks of dates, names or key usage. Immutable.
  */
 final class MemberTrustManager extends X509ExtendedTrustManager {
     private final ChainVerifier verifier;
@@ -20,7 +20,12 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
         this(verifier, true);
     }
 
-    /** @param checksProtocol false if the caller checks ALPN after the handshake; only the JDK's engine tells it before */
+    /**
+     * Creates a trust manager.
+     *
+     * @param checksProtocol whether to check the ALPN protocol during the handshake, which is possible only with the
+     *     JDK's engine. If false, the caller checks the protocol afterwards
+     */
     MemberTrustManager(ChainVerifier verifier, boolean checksProtocol) {
         this.verifier = verifier;
         this.checksProtocol = checksProtocol;
@@ -47,8 +52,8 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
         if (!checksProtocol) {
             return;
         }
-        // RFC 7301 allows connections without ALPN; we do not. In TLS 1.3 the protocol is chosen before the
-        // certificates are sent.
+        // Require ALPN, even though RFC 7301 makes it optional. The protocol is already known here, because TLS 1.3
+        // negotiates it before the certificates are sent.
         String protocol = engine == null ? null : engine.getHandshakeApplicationProtocol();
         if (protocol == null || protocol.isEmpty()) {
             throw new TrustException(Reason.MALFORMED, "it supports no common protocol (ALPN)");
@@ -77,7 +82,7 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
         throw enginesOnly();
     }
 
-    /** The issuers that the server names in its certificate request. */
+    /** Returns the issuers that the server lists in its certificate request. */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return verifier.trusted().stream().map(ClusterAuthority::anchor).toArray(X509Certificate[]::new);

@@ -34,12 +34,18 @@ public final class P256 {
     /** Bytes of both coordinates of a point. */
     static final int POINT_BYTES = 2 * SCALAR_BYTES;
 
-    /** 64 bits more than the order of the curve, so that the remainder is practically uniform (FIPS 186-5, A.2.1). */
+    /**
+     * Length of the seed from which a private key is derived. The seed has 64 more bits than the curve's order, so that
+     * reducing it modulo the order gives a practically uniform key (FIPS 186-5, A.2.1).
+     */
     static final int SCALAR_SEED_BYTES = SCALAR_BYTES + 8;
 
     private static final String CURVE = "secp256r1";
     private static final String ECDSA = "SHA256withECDSA";
-    /** A SubjectPublicKeyInfo (RFC 5480, 2) up to the coordinates. The last byte, 04, announces both coordinates. */
+    /**
+     * The bytes of a SubjectPublicKeyInfo (RFC 5480, 2) that precede the coordinates. The final 04 marks an
+     * uncompressed point.
+     */
     private static final byte[] INFO_PREFIX =
             HexFormat.of().parseHex("3059301306072a8648ce3d020106082a8648ce3d03010703420004");
 
@@ -48,7 +54,7 @@ public final class P256 {
 
     private P256() {}
 
-    /** A new random key. */
+    /** Generates a random key pair. */
     public static KeyPair generate() {
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
@@ -87,19 +93,24 @@ public final class P256 {
         agreement.init(privateKey);
         agreement.doPhase(publicKey(PARAMETERS.getGenerator()), true);
         BigInteger x = new BigInteger(1, agreement.generateSecret());
-        // A square root, since PRIME mod 4 is 3 (SP 800-186, B.1).
+        // Solve the curve equation for y. Because PRIME mod 4 is 3, raising to the power (PRIME + 1) / 4 gives a square
+        // root (SP 800-186, B.1).
         BigInteger y = curve(x).modPow(PRIME.add(BigInteger.ONE).shiftRight(2), PRIME);
         PublicKey candidate = publicKey(new ECPoint(x, y));
         return belongTogether(privateKey, candidate) ? candidate : publicKey(new ECPoint(x, PRIME.subtract(y)));
     }
 
-    /** Whether the public key verifies a signature of the private key. */
+    /** Returns whether the two keys form a pair, by signing and verifying a sample message. */
     static boolean belongTogether(PrivateKey privateKey, PublicKey publicKey) {
         byte[] sample = "scrimp-lb".getBytes(StandardCharsets.US_ASCII);
         return verifies(publicKey, sample, sign(privateKey, sample));
     }
 
-    /** @param signature as {@link #sign} makes it; not trusted */
+    /**
+     * Returns whether the signature is valid.
+     *
+     * @param signature an untrusted signature in the format of {@link #sign}
+     */
     static boolean verifies(PublicKey key, byte[] message, byte[] signature) {
         try {
             Signature verifier = Signature.getInstance(ECDSA);
@@ -111,7 +122,7 @@ public final class P256 {
         }
     }
 
-    /** An ECDSA-Sig-Value (RFC 3279, 2.2.3) in DER. */
+    /** Signs a message and returns the DER-encoded ECDSA-Sig-Value (RFC 3279, 2.2.3). */
     public static byte[] sign(PrivateKey key, byte[] message) {
         try {
             Signature signer = Signature.getInstance(ECDSA);
@@ -158,7 +169,8 @@ public final class P256 {
     private static PublicKey publicKey(ECPoint point) throws InvalidKeySpecException {
         BigInteger x = point.getAffineX();
         BigInteger y = point.getAffineY();
-        // Checks of SP 800-56A, 5.6.2.3.3. The cofactor is 1, so every point of the curve has the right order.
+        // Check that the point is on the curve (SP 800-56A, 5.6.2.3.3). The standard's check of the point's order is
+        // unnecessary, because P-256 has cofactor 1.
         if (x.compareTo(PRIME) >= 0
                 || y.compareTo(PRIME) >= 0
                 || !y.multiply(y).mod(PRIME).equals(curve(x))) {
@@ -173,7 +185,7 @@ public final class P256 {
         return Arrays.copyOfRange(info, INFO_PREFIX.length, info.length);
     }
 
-    /** Whether a key is on this curve and has exactly our encoding. */
+    /** Returns whether a key is encoded as an uncompressed P-256 point. */
     static boolean isKey(PublicKey key) {
         byte[] info = key.getEncoded();
         return info != null
@@ -181,7 +193,7 @@ public final class P256 {
                 && Arrays.equals(info, 0, INFO_PREFIX.length, INFO_PREFIX, 0, INFO_PREFIX.length);
     }
 
-    /** SHA-256 of the SubjectPublicKeyInfo. */
+    /** Returns the SHA-256 hash of the key's SubjectPublicKeyInfo. */
     static byte[] fingerprint(PublicKey key) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(key.getEncoded());
@@ -190,7 +202,7 @@ public final class P256 {
         }
     }
 
-    /** x³ + ax + b mod p: the y² of the points with this x. */
+    /** Returns x³ + ax + b mod p, which equals y² for the points with this x. */
     private static BigInteger curve(BigInteger x) {
         return x.multiply(x)
                 .add(PARAMETERS.getCurve().getA())
@@ -206,7 +218,7 @@ public final class P256 {
     private static byte[] fixedLength(BigInteger number) {
         byte[] bytes = number.toByteArray();
         ByteArrayOutputStream padded = new ByteArrayOutputStream(SCALAR_BYTES);
-        // toByteArray adds a sign byte if the first bit is set, and omits leading zeros.
+        // Trim or pad to exactly SCALAR_BYTES. toByteArray() may add a sign byte, and it omits leading zeros.
         int skip = Math.max(0, bytes.length - SCALAR_BYTES);
         padded.writeBytes(new byte[SCALAR_BYTES - (bytes.length - skip)]);
         padded.write(bytes, skip, bytes.length - skip);

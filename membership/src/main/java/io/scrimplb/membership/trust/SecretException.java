@@ -1,8 +1,8 @@
 package io.scrimplb.membership.trust;
 
 /**
- * A cluster secret or join token is not usable. The message says why and what to do, and contains nothing of the
- * secret.
+ * Thrown if a cluster secret or join token is unusable. The message gives the reason and the fix, and never includes
+ * any part of the secret.
  */
 public final class SecretException extends Exception {
     private static final long serialVersionUID = 1;
@@ -15,7 +15,10 @@ public final class SecretException extends Exception {
         this.reason = reason;
     }
 
-    /** Returns the message without the key, which may not be the key that the user wrote. */
+    /**
+     * Returns the message without the leading setting name, such as {@code join-token}. This is useful if the user
+     * supplied the value under a different name.
+     */
     public String reason() {
         return reason;
     }

@@ -4,11 +4,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Detects weak secrets that a person chose. It only knows certain weaknesses, so what passes is not necessarily strong.
- * Stateless.
+ * Detects weak human-chosen secrets. It checks only for a few known weaknesses, so a secret that passes is not
+ * necessarily strong. Stateless.
  */
 final class SecretStrength {
-    /** Minimum length. */
     static final int MIN_CHARS = 20;
 
     private static final Pattern FILE_NAME = Pattern.compile("(?:/[A-Za-z0-9._-]+){2,}");
@@ -17,7 +16,7 @@ final class SecretStrength {
 
     private SecretStrength() {}
 
-    /** Why a secret is weak, as the end of a sentence; empty if no weakness is found. */
+    /** Returns a phrase that describes the secret's weakness, or empty if none is found. */
     static Optional<String> weakness(String text) {
         int[] points = text.codePoints().toArray();
         if (points.length < MIN_CHARS) {
@@ -38,7 +37,9 @@ final class SecretStrength {
         return Optional.empty();
     }
 
-    /** Length of the shortest block whose repetition gives the text; the last block may be incomplete. */
+    /**
+     * Returns the length of the shortest block that repeats to form the text. The last repetition may be incomplete.
+     */
     private static int period(int[] points) {
         for (int period = 1; period < points.length; period++) {
             int same = period;
@@ -52,7 +53,7 @@ final class SecretStrength {
         return points.length;
     }
 
-    /** How often a character is neither equal to the one before it nor next to it in the alphabet. */
+    /** Counts the characters that are neither equal nor alphabetically adjacent to the preceding character. */
     private static int changes(int[] points) {
         int changes = 0;
         for (int i = 1; i < points.length; i++) {

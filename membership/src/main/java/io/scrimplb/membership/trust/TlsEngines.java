@@ -23,8 +23,8 @@ final class TlsEngines {
         "TLS_AES_128_GCM_SHA256", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_256_GCM_SHA384"
     };
     /**
-     * Longer than the seven days that a ticket may be valid (RFC 8446, 4.6.1). Then the JDK sends no tickets, which
-     * saves work on both sides. Security does not depend on it.
+     * A session timeout just above the seven-day maximum ticket lifetime (RFC 8446, 4.6.1). It stops the JDK from
+     * sending tickets, which saves work on both sides. Security does not depend on this.
      */
     private static final int NO_TICKETS_SECONDS = 7 * 24 * 3600 + 1;
 
@@ -46,7 +46,10 @@ final class TlsEngines {
         return engine;
     }
 
-    /** A socket that is not connected yet. It accepts any key of the server, so the caller has to verify that after the handshake. */
+    /**
+     * Creates an unconnected socket that accepts any server certificate. The caller must verify the server after the
+     * handshake.
+     */
     static SSLSocket socket(IdentityChooser identities, List<ClusterAuthority> wanted, String protocol)
             throws IOException {
         SSLSocket socket =
@@ -57,7 +60,10 @@ final class TlsEngines {
         return socket;
     }
 
-    /** Leaves the decision to whoever looks at the session. The handshake still proves that the other side has the key of its certificate. */
+    /**
+     * A trust manager that accepts certificates from any issuer. The caller must verify the peer's certificate after
+     * the handshake. The handshake itself only proves that the peer owns the certificate's key.
+     */
     static final class AnyKey implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws TrustException {
@@ -92,9 +98,8 @@ final class TlsEngines {
     }
 
     /**
-     * Creates a context for one engine. A context holds sessions and ticket keys, so with one for each connection
-     * nothing can be resumed, whatever the JDK caches, and every handshake verifies certificates. A shared one would
-     * save some 10 µs and 2 kB for each handshake, but rely on the JDK's rules for tickets.
+     * Creates a new TLS context for a single engine. A new context has no sessions to resume, so every handshake must
+     * verify certificates. This costs only about 10 µs and 2 kB per handshake.
      */
     private static SSLContext context(IdentityChooser identities, TrustManager trust) {
         try {

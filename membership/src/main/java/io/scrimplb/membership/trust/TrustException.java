@@ -2,14 +2,14 @@ package io.scrimplb.membership.trust;
 
 import java.security.cert.CertificateException;
 
-/** The other side is not trusted. The message is for the operator. */
+/** Thrown if a peer is not trusted. The message is meant for the operator. */
 public final class TrustException extends CertificateException {
     private static final long serialVersionUID = 1;
 
     public enum Reason {
-        /** Its certificate belongs to another secret. */
+        /** The peer's certificate was issued under a different secret. */
         OTHER_SECRET,
-        /** Its certificate is not one of a cluster. */
+        /** The peer's certificate is not a valid cluster certificate. */
         MALFORMED
     }
 

@@ -5,13 +5,13 @@ import java.security.PublicKey;
 import java.util.UUID;
 
 /**
- * What a member proved in the TLS handshake.
+ * A member's identity as verified by the TLS handshake.
  *
- * @param memberId first 128 bits of the SHA-256 of its public key (SubjectPublicKeyInfo)
- * @param key its public key, new in each process
- * @param grant what its certificate allows
- * @param credential with which it has joined. While the secret is being changed, its authority tells which members still use the
- *     previous one
+ * @param memberId the first 128 bits of the SHA-256 hash of its public key (SubjectPublicKeyInfo)
+ * @param key its public key, which is new for each process
+ * @param grant the permissions in its certificate
+ * @param credential the credential with which it joined. During a rotation, the credential's authority shows whether
+ *     the member still uses the old secret
  */
 public record VerifiedMember(UUID memberId, PublicKey key, Grant grant, CredentialRef credential) {
     public String authority() {

@@ -24,8 +24,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link Announcement} as it is sent and saved. The applications remain trees, so that an invalid one can be left out while the others are
- * used.
+ * The JSON form of an {@link Announcement}, used in messages and on disk. The applications are kept as raw JSON trees
+ * and converted one by one, so that an invalid application can be skipped without rejecting the others.
  */
 record AnnouncementJson(
         long revision,
@@ -61,7 +61,8 @@ record AnnouncementJson(
     }
 
     /**
-     * Decodes an announcement that a member has sent itself. The parameters are those of {@link Announcement#receivedAt}.
+     * Decodes an announcement that came directly from the announcing member. See {@link Announcement#receivedAt} for
+     * the parameters.
      *
      * @throws IllegalArgumentException if the message as a whole is malformed
      */
@@ -130,8 +131,8 @@ record AnnouncementJson(
     /**
      * The fields that a load balancer adds when it relays the announcement of a backend.
      *
-     * @param claims null for a member without limits. Malformed claims make the whole message invalid, because ignoring
-     *     them would remove the member's limits
+     * @param claims the restrictions in the backend's join token, or null if it has none. A malformed value makes the
+     *     whole message invalid, because ignoring the value would leave the backend unrestricted
      */
     record Relay(
             String member,

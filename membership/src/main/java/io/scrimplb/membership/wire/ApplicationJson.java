@@ -40,7 +40,7 @@ final class ApplicationJson {
         private static final long serialVersionUID = 1;
 
         InvalidApplication(String message) {
-            // No stack trace: strangers cause these exceptions, and stack traces are expensive.
+            // Skip the expensive stack trace, because untrusted senders can trigger this exception.
             super(message, null, false, false);
         }
     }

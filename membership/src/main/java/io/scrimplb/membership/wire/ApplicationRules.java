@@ -27,7 +27,7 @@ public final class ApplicationRules {
     private static final Pattern PEM = Pattern.compile("[\\x20-\\x7e\\r\\n\\t]{1," + WireLimits.CA_CHARS + "}");
     private static final Pattern SETTINGS =
             Pattern.compile("[\\x20-\\x7e]{1," + WireLimits.SETTINGS_PIECES * WireLimits.STRING_CHARS + "}");
-    /** Ten years. More is probably a mistake. */
+    /** Maximum HSTS lifetime of ten years. A larger value is probably a mistake. */
     private static final long MAX_HSTS_SECONDS = 10L * 365 * 24 * 3600;
 
     private static final int MAX_PORT = 65_535;
@@ -35,27 +35,27 @@ public final class ApplicationRules {
 
     private ApplicationRules() {}
 
-    /** Whether a string is a valid name of an application. */
+    /** Returns whether the string is a valid application name. */
     static boolean isName(String name) {
         return NAME.matcher(name).matches();
     }
 
-    /** Whether a string names an application, or one of its endpoints as {@link Application#identity()} does. */
+    /** Returns whether the string is a valid application name or endpoint {@link Application#identity()}. */
     static boolean isNameOrIdentity(String text) {
         return IDENTITY.matcher(text).matches();
     }
 
-    /** Whether a string is a name that a load balancer gives to a tenant's application, such as {@code blog@example.com}. */
+    /** Returns whether the string is the qualified name of a tenant's application, such as {@code blog@example.com}. */
     public static boolean isQualifiedName(String name) {
         return QUALIFIED_NAME.matcher(name).matches();
     }
 
-    /** Whether a string may be an IP address or a host name. */
+    /** Returns whether the string could be an IP address or a host name. */
     static boolean isAddress(String address) {
         return ADDRESS.matcher(address).matches();
     }
 
-    /** The first broken rule, as the end of a sentence; empty if the application is valid. */
+    /** Returns a phrase that describes the first violated rule, or empty if the application is valid. */
     public static Optional<String> broken(Application application) {
         Branch branch = application.branch();
         boolean ofTenant = branch != null && branch.tenant() != null;
@@ -178,7 +178,7 @@ public final class ApplicationRules {
         return Optional.empty();
     }
 
-    /** Whether a string is a host name in lower case, or {@code *.} and a host name. */
+    /** Returns whether the string is a lower-case host name, optionally prefixed with {@code *.}. */
     static boolean isDomain(String domain) {
         if (domain.length() > WireLimits.DOMAIN_CHARS) {
             return false;

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts claims to JSON and back: {@code
+ * Converts a join token's restrictions ({@code Claims}) to and from JSON, as in {@code
  * {"domains":["*.example.com"],"ports":["443","8000-8999"],"addresses":["10.0.0.0/24"]}}. The addresses are omitted if
  * there are none.
  */
@@ -26,7 +26,10 @@ public final class ClaimsJson {
 
     private ClaimsJson() {}
 
-    /** Returns a binding that also converts {@link Claims}, and refuses those that {@link #read} refuses. */
+    /**
+     * Returns the given binding extended with support for {@link Claims}. It rejects the same malformed claims as
+     * {@link #read}.
+     */
     public static JsonBinding addTo(JsonBinding binding) {
         return binding.with(Claims.class, JsonNode.class, ClaimsJson::toTree, ClaimsJson::fromTree);
     }
@@ -86,7 +89,10 @@ public final class ClaimsJson {
         return AddressRange.parse(text).orElseThrow(() -> new IllegalArgumentException("invalid address range"));
     }
 
-    /** Claims as text. An empty list means that there is no limit, so a missing list must not be read as an empty one. */
+    /**
+     * A token's allowed domains, ports and addresses as strings. An empty list of domains or ports allows everything,
+     * so those two fields are required: a missing list must not be mistaken for an empty one.
+     */
     public record Texts(
             @JsonProperty(required = true) List<String> domains,
             @JsonProperty(required = true) List<String> ports,

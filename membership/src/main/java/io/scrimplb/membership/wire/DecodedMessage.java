@@ -7,8 +7,8 @@ public sealed interface DecodedMessage {
     /**
      * A valid message.
      *
-     * @param refused number of applications that were left out
-     * @param problems reasons for that, one line each, at most {@link WireLimits#PROBLEMS}
+     * @param refused the number of invalid applications that were skipped
+     * @param problems one-line reasons for skipping them, at most {@link WireLimits#PROBLEMS}
      */
     record Understood(WireMessage message, int refused, List<String> problems) implements DecodedMessage {
         public Understood {
@@ -16,14 +16,14 @@ public sealed interface DecodedMessage {
         }
     }
 
-    /** A valid message without applications that were left out. */
+    /** Returns the result for a valid message in which nothing was skipped. */
     static DecodedMessage of(WireMessage message) {
         return new Understood(message, 0, List.of());
     }
 
-    /** Well-formed, but with a version or type that this program does not know. A newer member may have sent it. */
+    /** A well-formed message with an unknown version or type, possibly from a newer member. */
     record Unknown(String what) implements DecodedMessage {}
 
-    /** Malformed or over a limit. */
+    /** A message that is malformed or exceeds a limit. */
     record Malformed(String why) implements DecodedMessage {}
 }

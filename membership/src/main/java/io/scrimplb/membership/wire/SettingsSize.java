@@ -7,25 +7,25 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 
 /**
- * Measures and shortens the settings of an application. Its error pages are counted apart from the rest: a page is only kept, while every other
- * character may cause work for each request.
+ * Checks an application's settings against their size limit, and can shrink them by removing error pages. Error pages
+ * do not count towards this limit: they are only stored, whereas other settings can add work to every request.
  */
 public final class SettingsSize {
 
-    /** The key of the settings that has the pages, each under its statuses. */
+    /** The settings key that maps status codes to error pages. */
     public static final String PAGES = "error-pages";
 
     private static final JsonFactory JSON = new JsonFactory();
 
     private SettingsSize() {}
 
-    /** Whether settings without their pages are within {@link WireLimits#SETTINGS_CHARS}. */
+    /** Returns whether the settings, excluding error pages, are within {@link WireLimits#SETTINGS_CHARS}. */
     static boolean fits(String settings) {
         return settings.length() <= WireLimits.SETTINGS_CHARS
                 || settings.length() - pageChars(settings) <= WireLimits.SETTINGS_CHARS;
     }
 
-    /** The same settings with no pages. They must be a valid JSON object. */
+    /** Returns the settings with all error pages removed. The input must be a valid JSON object. */
     public static String withoutPages(String settings) {
         try (JsonParser parser = JSON.createParser(settings)) {
             parser.nextToken();
@@ -45,7 +45,10 @@ public final class SettingsSize {
         }
     }
 
-    /** Characters that the pages take in the settings, a JSON object. 0 if it cannot be read. */
+    /**
+     * Returns the number of characters that error pages occupy in the JSON settings, or 0 if the settings cannot be
+     * parsed.
+     */
     public static int pageChars(String settings) {
         if (!settings.contains(PAGES)) {
             return 0;

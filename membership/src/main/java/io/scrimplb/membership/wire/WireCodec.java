@@ -29,7 +29,10 @@ public final class WireCodec {
 
     private static final JsonBinding BINDING = ApplicationJson.BINDING;
 
-    /** The field of an announcement that holds the sender's clock, in ms since 1970. It tells the receiver how old containers are. */
+    /**
+     * The name of the JSON field for the time at which an announcement was sent, in epoch milliseconds on the sender's
+     * clock. The receiver uses it to compute the age of containers.
+     */
     private static final String SENT_AT = "sent-at";
 
     private final JsonTrees mapper = new JsonTrees(JsonLimits.tokens(JsonLimits.MESSAGE_TOKENS)
@@ -47,7 +50,7 @@ public final class WireCodec {
         this(Clock.systemUTC());
     }
 
-    /** Creates a codec that dates announcements with the given clock. */
+    /** Creates a codec that uses the given clock for the timestamps in announcements. */
     public WireCodec(Clock clock) {
         this.clock = clock;
     }
@@ -79,7 +82,10 @@ public final class WireCodec {
         return json;
     }
 
-    /** Reads a relayed announcement that another document includes, with the limits of a message. Empty if it is not valid. */
+    /**
+     * Parses a relayed announcement that is embedded in another JSON document. The same limits apply as for a message.
+     * Returns empty if the announcement is invalid.
+     */
     public Optional<WireMessage.RelayedAnnouncement> readRelayed(JsonNode json) {
         byte[] encoded = bytes(json);
         return decode(encoded, 0, encoded.length) instanceof DecodedMessage.Understood understood
@@ -97,7 +103,7 @@ public final class WireCodec {
     }
 
     /**
-     * How many applications of an announcement, counted from the first, fit into one message.
+     * Returns how many of an announcement's applications fit in one message, counting from the start of the list.
      *
      * @param token whether the announcing member has a join token
      */
@@ -159,8 +165,8 @@ public final class WireCodec {
     }
 
     /**
-     * Decodes a message by its type. The types are listed explicitly, so that a sender cannot select a record whose
-     * limits are not checked.
+     * Decodes a message according to its type name. Only the types listed here are accepted, so a sender cannot make
+     * the decoder build a record that has no size checks.
      */
     private DecodedMessage decode(String type, JsonNode json) {
         return switch (type) {
@@ -225,8 +231,9 @@ public final class WireCodec {
     }
 
     /**
-     * Refuses sets and maps that are too large. This must precede the binding, because the records copy them with {@code Set.copyOf} and
-     * {@code Map.copyOf}, which take quadratic time if the sender chooses names with similar hash codes.
+     * Rejects sets and maps that are too large. Call this before converting the JSON to records. The records call
+     * {@code Set.copyOf} and {@code Map.copyOf}, which take quadratic time if the sender chooses names with similar
+     * hash codes.
      */
     private static void checkSizes(JsonNode json, String... fields) {
         for (String field : fields) {
@@ -257,7 +264,7 @@ public final class WireCodec {
         }
     }
 
-    /** The {@link MemberProblems}. Lists that are too long are refused here, whereas that record would cut them. */
+    /** The wire form of {@link MemberProblems}. It rejects overlong lists instead of truncating them. */
     private record Problems(
             @JsonProperty(required = true) List<MemberProblems.Entry> problems,
             @JsonProperty(required = true) List<Target> targets,

@@ -7,67 +7,85 @@ import java.util.regex.Pattern;
 
 /** Limits for messages. A hundred applications with ten domains each take about 35 kB. */
 public final class WireLimits {
-    /** Largest message, bytes of JSON. */
+    /** Maximum size of a JSON message. */
     public static final int MESSAGE_BYTES = 1024 * 1024;
     /**
-     * Largest message of a member with a join token, bytes of JSON. It fits into one fragment, so nothing has to be
-     * kept for reassembly.
+     * Maximum size of a JSON message from a member with a join token. It fits in one fragment, so no reassembly buffer
+     * is needed.
      */
     public static final int TOKEN_MESSAGE_BYTES = 60_000;
-    /** Nesting depth of objects and lists. Our messages have six levels. */
+    /** Maximum nesting depth of objects and arrays. Our messages have six levels. */
     public static final int DEPTH = 8;
-    /** Content of a note, characters. Enough for a private key and ten certificates of 4 kB, in base64 twice. */
+    /**
+     * Maximum content length of a message between load balancers. It fits a private key and ten 4 kB certificates,
+     * base64-encoded twice.
+     */
     public static final int MESSAGE_CHARS = 64 * 1024;
-    /** Topic of a note. */
+    /** The valid topic names for messages between load balancers. */
     public static final Pattern TOPIC = Pattern.compile("[a-z-]{1,32}");
-    /** Longest string, characters. */
+    /** Maximum length of a JSON string. */
     public static final int STRING_CHARS = 2048;
-    /** Longest field name, characters: the name of an application, a slash, and the name of an endpoint. */
+    /** Maximum length of a field name, which may be an application name, a slash and an endpoint name. */
     public static final int FIELD_NAME_CHARS = 64 + 1 + NamedEndpoint.MAX_NAME_CHARS;
-    /** Longest number, characters. A long has up to 20. */
+    /** Maximum length of a JSON number. A {@code long} needs up to 20 characters. */
     public static final int NUMBER_CHARS = 24;
-    /** Applications of one member. Each endpoint counts. */
+    /** Maximum number of applications per member, counting each endpoint separately. */
     public static final int APPLICATIONS = 500;
-    /** Domains of one application. */
+    /** Maximum number of domains per application. */
     public static final int DOMAINS = 100;
-    /** Path prefixes of one application. */
+    /** Maximum number of path prefixes per application. */
     public static final int PATHS = 32;
-    /** Entries in {@code compatible-with} of an application. */
+    /** Maximum number of entries in an application's {@code compatible-with}. */
     public static final int COMPATIBLE_WITH = 8;
-    /** Longest path prefix, characters. */
+    /** Maximum length of a path prefix. */
     public static final int PATH_CHARS = 1024;
-    /** Longest domain, characters (RFC 1035, 2.3.4). */
+    /** Maximum length of a domain name (RFC 1035, 2.3.4). */
     public static final int DOMAIN_CHARS = 253;
-    /** Certificates of authorities in one application, characters of PEM. About ten certificates. */
+    /** Maximum length of an application's CA certificates in PEM format, enough for about ten certificates. */
     public static final int CA_CHARS = 16 * 1024;
-    /** Strings into which they are split. */
+    /** Maximum number of strings into which the CA certificates are split. */
     static final int CA_PIECES = CA_CHARS / STRING_CHARS;
-    /** Further settings of one application, characters of JSON. A long header value may take half of it. */
+    /** Maximum length of an application's JSON settings. One long header value can take half of it. */
     public static final int SETTINGS_CHARS = 8 * 1024;
-    /** The error pages of one application together, bytes of UTF-8. They are part of its settings, and come on top of that limit. */
+    /**
+     * Maximum total UTF-8 size of an application's error pages. They are part of its settings but do not count towards
+     * the settings limit.
+     */
     public static final int PAGE_BYTES = 60_000;
 
-    /** Strings into which the settings are split. JSON in ASCII takes up to three characters for a byte of a page. */
+    /**
+     * Maximum number of strings into which the settings are split. ASCII-escaped JSON needs up to three characters per
+     * byte of an error page.
+     */
     static final int SETTINGS_PIECES = (SETTINGS_CHARS + 3 * PAGE_BYTES) / STRING_CHARS + 1;
-    /** Domains, port ranges and address ranges in the claims of one member, each. A certificate has the same limit. */
+    /**
+     * Maximum number of entries per list in a join token. A token lists its allowed domains, port ranges and address
+     * ranges. Certificates have the same limit.
+     */
     public static final int CLAIMS = 64;
-    /** Room in a message for everything except applications, bytes. Most of it is for claims. */
+    /**
+     * Bytes reserved in a message for everything other than applications, mostly for the domains, ports and addresses
+     * that the member's token allows.
+     */
     static final int ENVELOPE_BYTES = 24 * 1024;
-    /** The same for a member with a join token. */
+    /**
+     * Bytes reserved in a message for everything other than applications. This smaller value applies if the sender uses
+     * a join token.
+     */
     static final int TOKEN_ENVELOPE_BYTES = 1024;
-    /** Room in a message for everything except applications, tokens of JSON. */
+    /** JSON tokens reserved in a message for everything other than applications. */
     static final int ENVELOPE_TOKENS = 1024;
-    /** Lines of a report to a backend. */
+    /** Maximum number of lines in a report to a backend. */
     public static final int REPORT_LINES = 20;
-    /** Longest line of a report, characters. */
+    /** Maximum length of a line in a report. */
     public static final int REPORT_CHARS = 500;
-    /** Problems that are reported for one message. Further ones are only counted. */
+    /** Maximum number of problems reported per message. Additional problems are only counted. */
     public static final int PROBLEMS = 10;
 
-    /** Characters of the version of a member's program. A longer one is ignored. */
+    /** Maximum length of a member's program version. A longer version is ignored. */
     public static final int PROGRAM_VERSION_CHARS = 32;
 
-    /** Characters of the text that says where an application is defined. A longer text is cut. */
+    /** Maximum length of the text that says where an application is defined. Longer text is truncated. */
     public static final int DEFINED_IN_CHARS = 200;
 
     private WireLimits() {}

@@ -13,12 +13,12 @@ import io.scrimplb.membership.Placement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A message between members. It does not contain its sender, which the connection proves. */
+/** A message between members. The sender is not included, because the connection identifies it. */
 public sealed interface WireMessage {
     /**
-     * A load balancer asks a backend for its applications.
+     * A load balancer's request for a backend's applications.
      *
-     * @param known revision that the load balancer has; {@link #NOTHING_KNOWN} for none
+     * @param known the revision that the load balancer has, or {@link #NOTHING_KNOWN}
      */
     record Query(long known) implements WireMessage {
         public Query {
@@ -26,10 +26,10 @@ public sealed interface WireMessage {
         }
     }
 
-    /** A backend announces its applications, in answer to a query or by itself. */
+    /** A backend's announcement, sent either unsolicited or in response to a query. */
     record Announce(Announcement announcement) implements WireMessage {}
 
-    /** A backend answers that the load balancer has the current revision. */
+    /** A backend's response that the load balancer already has the current revision. */
     record Unchanged(long revision) implements WireMessage {
         public Unchanged {
             WireLimits.require(revision >= 0, "revision is not a valid revision");
@@ -37,21 +37,21 @@ public sealed interface WireMessage {
     }
 
     /**
-     * A load balancer tells another one what it knows about a backend.
+     * A backend's announcement, relayed from one load balancer to another.
      *
-     * @param memberId id of the backend
-     * @param facts what the backend's connection with the sender proved
+     * @param memberId the backend's id
+     * @param facts the facts verified by the backend's connection to the sender
      */
     record RelayedAnnouncement(String memberId, Announcement announcement, MemberFacts facts) implements WireMessage {}
 
     /**
-     * A load balancer sends another one some content that this module does not interpret. Backends never get it.
+     * An opaque message between load balancers, which is never sent to backends.
      *
      * @param topic matches {@link WireLimits#TOPIC}
      * @param content at most {@link WireLimits#MESSAGE_CHARS} characters
      */
     record PeerMessage(String topic, String content) implements WireMessage {
-        /** The content may be a secret. */
+        /** Omits the content, which may be secret. */
         @Override
         public String toString() {
             return "Note[" + topic + ", " + content.length() + " characters]";
@@ -87,26 +87,27 @@ public sealed interface WireMessage {
     }
 
     /**
-     * A backend tells a load balancer how it is doing.
+     * A backend's report of its current condition.
      *
-     * @param sequence grows with every message; an older condition never replaces a newer one. At least 1
+     * @param sequence a positive number that increases with every message, so that an older condition never replaces a
+     *     newer one
      */
     record Condition(long sequence, @JsonUnwrapped BackendCondition condition) implements WireMessage {}
 
     /** A member tells a load balancer what is wrong on its machine. */
     record OwnProblems(MemberProblems problems) implements WireMessage {}
 
-    /** A load balancer answers the {@link DrainRequest} of a backend. */
+    /** A load balancer's reply to a backend's {@link DrainRequest}. */
     record Progress(@JsonUnwrapped DrainProgress progress) implements WireMessage {
         public Progress {
-            // The names are shown in a terminal.
+            // Sanitize the names, because they are shown in a terminal.
             progress = progress.with(progress.unreachable().stream()
                     .map(name -> name.replaceAll("[^ -~]", "?"))
                     .toList());
         }
     }
 
-    /** A member asks a load balancer what it does with an application. */
+    /** A member's question about how a load balancer handles an application. */
     record Ask(Inquiry inquiry) implements WireMessage {}
 
     /** The answer to an {@link Ask}. Its lists have the limits of a {@link Report}. */
@@ -122,6 +123,6 @@ public sealed interface WireMessage {
         }
     }
 
-    /** Revision of a load balancer that has no announcement yet. */
+    /** The revision that a load balancer reports when it has no announcement from a backend yet. */
     long NOTHING_KNOWN = -1;
 }

@@ -8,97 +8,120 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses endpoints of one application. The control thread creates a balancer for each snapshot; all event loops call it, without
- * locks. After a failure, the caller excludes the endpoints that it has tried and asks again. A balancer knows the endpoints and
- * their load, and of the request what {@link #read} puts into the {@link Pick}.
+ * Selects an endpoint of one application for each request. The control thread creates a balancer for each snapshot, and
+ * all event loops call it without locking. After a failure, the caller excludes the endpoints already tried and picks
+ * again. A balancer sees only the endpoints, their load, and the request data that {@link #read} stores in the {@link
+ * Pick}.
  *
- * <p>To add a policy, add a record to {@link BalancePolicy}, write a class beside this interface, and add it to {@link #compile}.
+ * <p>To add a policy, add a record to {@link BalancePolicy}, implement this interface in this package, and add the
+ * class to {@link #compile}.
  */
 @FunctionalInterface
 public interface Balancer {
     /**
-     * Chooses an endpoint that the pick does not exclude; null if none is left. Takes one that is not {@linkplain Endpoint#fit fit}
-     * only if there is no other, or for a {@link #session}. Must not block or allocate.
+     * Selects an endpoint that {@code pick} does not exclude, or returns null if none is left. An endpoint that is not
+     * {@linkplain Endpoint#fit fit for new requests} is selected only as a last resort, or if the request is tied to
+     * that endpoint (see {@link #session}). Must not block or allocate.
      */
     @Nullable
     Endpoint pick(Pick pick);
 
-    /** Whether the policy needs to know more about a request. If not, {@link #read} is not called. */
+    /** Returns whether the policy needs data from the request. If false, {@link #read} is not called. */
     default boolean reads() {
         return false;
     }
 
-    /** Puts what the policy needs to know about a request into its pick. Called once, before the first choice. */
+    /**
+     * Copies the request data that the policy needs into the pick. Called once, before the first endpoint is selected.
+     */
     default void read(RequestView request, Pick pick) {}
 
-    /** Whether the choice depends on the client or its request, so that another endpoint is not as good. */
+    /**
+     * Returns whether the policy ties a client or request to particular endpoints, so that endpoints are not
+     * interchangeable.
+     */
     default boolean binds() {
         return false;
     }
 
-    /** Whether the versions of endpoints have an influence on the choice. */
+    /** Returns whether endpoint versions affect the selection. */
     default boolean usesVersions() {
         return false;
     }
 
-    /** Whether each client belongs to one of several versions that serve side by side. */
+    /** Returns whether clients are split between several versions that serve at the same time. */
     default boolean dividesClients() {
         return false;
     }
 
     /**
-     * The endpoint that the request belongs to by its cookie or key. It gets the request whatever is guessed about it, and the request waits
-     * while it is full. Null if there is none, or if it has stopped or was tried.
+     * Returns the endpoint to which the request is tied by its sticky cookie or hash key. Returns null if there is
+     * none, or if that endpoint has stopped or was already tried.
+     *
+     * <p>The request must use the returned endpoint even if it is suspected of failing. If the endpoint is at its
+     * request limit, the request waits.
      */
     default @Nullable Endpoint session(Pick pick) {
         return null;
     }
 
-    /** Whether the request's cookie names one of the balancer's endpoints. */
+    /** Returns whether the request's cookie identifies one of this balancer's endpoints. */
     default boolean knowsCookie(Pick pick) {
         return false;
     }
 
     /**
-     * Whether an endpoint gets no requests now, because another version serves.
+     * Returns whether an endpoint currently receives no requests because another version is serving.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     default boolean keepsWaiting(Endpoint endpoint, long nowNanos) {
         return false;
     }
 
-    /** Whether a waiting version would take a request if the serving versions turned out to have stopped. */
+    /**
+     * Returns whether another version of the application is on standby and could take the request if the versions that
+     * currently serve traffic have stopped.
+     */
     default boolean hasSuccessor(Pick pick) {
         return false;
     }
 
-    /** Whether the serving versions seem to have stopped, and a waiting one takes over as soon as the other proxies confirm that. */
+    /**
+     * Returns whether this proxy is ready to fail over to a standby version of the application, but is waiting for the
+     * other proxies to confirm that the current versions have stopped.
+     */
     default boolean awaitsConfirmation(long nowNanos) {
         return false;
     }
 
     /**
-     * The cookie to add to a response, so that the client's next request can go to the same endpoint; null for none.
+     * Returns the cookie that directs the client's next request to the same endpoint.
      *
      * @param answering the endpoint that sent the response
-     * @return value of {@code Set-Cookie}, without the attribute {@code Secure}
+     * @return the {@code Set-Cookie} value without the {@code Secure} attribute, or null if no cookie is needed
      */
     default @Nullable String setCookie(Endpoint answering, Pick pick) {
         return null;
     }
 
-    /** A balancer that chooses as this one does now. Its choices have no influence on those of this one. */
+    /** Returns a balancer with the same current state that can be used without affecting this balancer. */
     default Balancer copy() {
         return this;
     }
 
-    /** How the policy rates an endpoint for a request. Null if it does not rate endpoints, or cannot yet. */
+    /**
+     * Returns the policy's rating of an endpoint for a request, or null if the policy does not rate endpoints or has no
+     * data yet.
+     */
     default @Nullable Rating rate(Endpoint endpoint, Pick pick) {
         return null;
     }
 
-    /** Creates the balancer for endpoints whose versions may matter. The other parameters are those of the next method. */
+    /**
+     * Creates a balancer that splits traffic between versions. The other parameters are described in the overload
+     * below.
+     */
     static Balancer compile(
             BalancePolicy policy,
             SplitSpec split,
@@ -113,15 +136,17 @@ public interface Balancer {
     /**
      * Creates the balancer for a policy.
      *
-     * @param cursor position of the round robin, shared by all snapshots, so that frequent swaps don't favour the first endpoint; 0 before
-     *     the first request
-     * @param tokens names of endpoints in cookies
+     * <p>Pass the same cursor whenever an upstream's balancer is rebuilt. Otherwise round robin would start over each
+     * time and favour the first endpoint.
+     *
+     * @param cursor the round-robin position, initially 0
+     * @param tokens generates the endpoint tokens for sticky cookies
      */
     static Balancer compile(BalancePolicy policy, List<Endpoint> all, AtomicInteger cursor, EndpointTokens tokens) {
         if (policy instanceof BalancePolicy.Sticky sticky) {
             return new StickyBalancer(all, compile(sticky.first(), all, cursor, tokens), tokens, sticky.cookie());
         }
-        // Only a cookie leads to an endpoint with weight 0.
+        // Leave out endpoints with weight 0. They serve only clients that already have a sticky cookie for them.
         List<Endpoint> endpoints =
                 all.stream().filter(endpoint -> endpoint.weight() > 0).toList();
         if (policy instanceof BalancePolicy.RoundRobin) {

@@ -4,30 +4,36 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.health.Standing;
 import org.jspecify.annotations.Nullable;
 
-/** Compares all endpoints of an upstream and takes the best. */
+/** Selects the best endpoint of an upstream by scanning all its endpoints. */
 final class Candidates {
     private static final Order LOAD = (a, b) -> Long.compare(
             (long) a.state().inFlight() * b.weight(), (long) b.state().inFlight() * a.weight());
 
     private Candidates() {}
 
-    /** Tells which endpoint is better for a request. */
+    /** Orders endpoints by their suitability for a request. */
     @FunctionalInterface
     interface Order {
-        /** Negative if the first one is better, positive if the second one is, 0 if both are as good. */
+        /**
+         * Returns a negative value if {@code a} is better, a positive value if {@code b} is better, and 0 for a tie.
+         */
         int compare(Endpoint a, Endpoint b);
     }
 
-    /** The one with the least requests in flight relative to its weight. Also the last resort of the other policies. */
+    /**
+     * Returns the endpoint with the fewest requests in flight relative to its weight. Other policies use this as a
+     * fallback.
+     */
     static @Nullable Endpoint leastLoaded(Endpoint[] endpoints, Pick pick) {
         return best(endpoints, pick, LOAD);
     }
 
     /**
-     * Looks at all endpoints that the pick does not exclude: first at those that {@linkplain Pick#suits suit} it, then at the {@linkplain
-     * Endpoint#fit fit}, then at those that accept connections, then at all. Of several that are as good as the best, takes one with a probability in proportion to its weight.
+     * Returns the best endpoint that is not excluded for this request. The first choice is an endpoint that {@linkplain
+     * Pick#suits fully suits} the request. The second choice is any other {@linkplain Endpoint#fit healthy} endpoint.
+     * The third is an endpoint that at least accepts connections. Ties are broken by a weighted random choice.
      *
-     * @return null if none is left
+     * @return the endpoint, or null if all are excluded
      */
     static @Nullable Endpoint best(Endpoint[] endpoints, Pick pick, Order order) {
         Endpoint best = null;

@@ -8,15 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the endpoint whose free CPU and memory fit the request best. The dominant resource of a machine is the one of which the larger
- * share is in use (Ghodsi et al., "Dominant Resource Fairness", NSDI 2011, section 4). The request goes where that share will be least.
- * So requests that need much CPU go to machines that have CPU left, and those that need much memory to others.
+ * Selects the endpoint whose free CPU and memory best fit the request. A machine's dominant resource is the resource
+ * with the higher utilization (Ghodsi et al., "Dominant Resource Fairness", NSDI 2011, section 4). The request goes to
+ * the machine where that utilization will be lowest, so CPU-heavy requests go to machines with spare CPU, and
+ * memory-heavy requests to machines with spare memory.
  *
- * <p>Members report their load about once a second. In between, the costs of the requests that began and ended count. If an endpoint
- * has no current report, the requests in flight decide, as with {@link LeastConnectionsBalancer}.
+ * <p>Members report their load about once a second. Between reports, the load is estimated from the costs of the
+ * requests that started and finished. If any endpoint lacks a recent report, the policy behaves like {@link
+ * LeastConnectionsBalancer}.
  */
 final class DominantResourceBalancer implements Balancer {
-    /** Smaller differences of the share are chance, and the weights decide. */
+    /** Utilization differences below this value are treated as a tie, which is broken by weight. */
     private static final double EQUAL = 0.01;
 
     private final Endpoint[] endpoints;
@@ -39,7 +41,7 @@ final class DominantResourceBalancer implements Balancer {
     }
 
     private RequestCost costOf(RequestView request) {
-        // Copies the path, which may be long, only once.
+        // The path may be long, so copy it only once.
         String path = costs.isEmpty() ? "" : request.path();
         for (RequestCost cost : costs) {
             boolean suits = cost.path().isEmpty() || path.startsWith(cost.path().get());
@@ -85,7 +87,7 @@ final class DominantResourceBalancer implements Balancer {
         return true;
     }
 
-    /** The share of the dominant resource that will be in use if the endpoint gets the request. */
+    /** Returns the expected utilization of the endpoint's dominant resource if it receives the request. */
     private static double shareWith(RequestCost cost, Endpoint endpoint) {
         EndpointLoad load = endpoint.state().load();
         ExpectedUse expected = endpoint.state().expectedUse();

@@ -12,20 +12,24 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Names for endpoints in cookies. A name is a signature of the application and the address (HMAC-SHA256, 128 bits), so it shows neither,
- * and nobody without the secret can make one. All proxies with the same secret use the same names. Thread-safe.
+ * Generates the tokens that identify endpoints in sticky cookies. A token is an HMAC-SHA256 of the application name and
+ * endpoint address, truncated to 128 bits. It reveals neither value and cannot be forged without the secret. Proxies
+ * with the same secret generate the same tokens. Thread-safe.
  */
 public final class EndpointTokens {
     private static final String ALGORITHM = "HmacSHA256";
     private static final int BYTES = 16;
 
-    /** Anybody can make these names who knows the addresses of the endpoints. That only lets clients choose their endpoint. */
+    /**
+     * Uses a well-known secret. Anyone who knows an endpoint's address can forge its token, but that only lets a client
+     * choose its endpoint.
+     */
     public static final EndpointTokens OPEN = new EndpointTokens("scrimp");
 
     private final String secret;
     private final int levelsBelow;
 
-    /** @param secret not empty */
+    /** @param secret the HMAC key, which must not be empty */
     public EndpointTokens(String secret) {
         this(secret, 0);
     }
@@ -35,23 +39,33 @@ public final class EndpointTokens {
         this.secret = secret;
     }
 
-    /** The same names for an upstream with so many levels of load balancers below it. */
+    /**
+     * Returns an instance for a particular level of a load balancer tree. The secret stays the same.
+     *
+     * @param levels the number of load balancer levels below the upstream
+     */
     public EndpointTokens above(int levels) {
         return levels == levelsBelow ? this : new EndpointTokens(secret, levels);
     }
 
-    /** Name of the cookie at this level. Each level of a tree chooses for itself, so each needs a cookie of its own. */
+    /**
+     * Returns the cookie name for this level of a load balancer tree. Each level selects endpoints independently and
+     * needs its own cookie.
+     */
     public String cookieOf(String application, CookieSpec spec) {
         String name = spec.name().orElse(cookie(application));
         return levelsBelow == 0 ? name : name + '~' + levelsBelow;
     }
 
-    /** Name of the cookie that contains the name of an application's endpoint. */
+    /** Returns the default name of an application's sticky cookie. */
     public static String cookie(String application) {
         return "scrimp-" + UpstreamSpec.localName(application);
     }
 
-    /** 22 letters, digits, {@code -} and {@code _}. Does not depend on the member, which gets a new id when it restarts. */
+    /**
+     * Returns the endpoint's token as 22 base64url characters. The token does not depend on the member, whose ID
+     * changes on restart.
+     */
     String of(EndpointKey endpoint) {
         try {
             Mac mac = Mac.getInstance(ALGORITHM);

@@ -5,17 +5,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates how long an endpoint takes for one more request: its usual response time, multiplied by the requests in flight relative to
- * its weight. Two endpoints count as equally quick unless the last responses of one were slower than is usual at the other.
+ * Estimates how long an endpoint will take to serve an additional request. The estimate is its typical response time
+ * multiplied by its requests in flight, relative to its weight. Two endpoints are considered equally fast unless the
+ * recent responses of one were slower than the typical response time of the other.
  */
 final class ExpectedWait {
-    /** Smaller differences are chance. Without this, the endpoint that was quickest by a little would get all requests for a while. */
+    /**
+     * An endpoint counts as faster only if its expected wait is below this fraction of the other endpoint's. Without
+     * the margin, a slightly faster endpoint would receive all requests for a while.
+     */
     private static final double CLEARLY = 0.75;
 
-    /** Response times below this count as equal. Nobody notices the difference, and the nearest endpoint would get everything. */
+    /**
+     * Response times below this value are treated as equal. Clients would not notice the difference, and acting on it
+     * would send all requests to the nearest endpoint.
+     */
     static final long LEAST_NANOS = 1_000_000;
 
-    /** Part of its last responses that makes an endpoint slower under load: five of eight. */
+    /**
+     * Under load, an endpoint counts as slower if at least this fraction of its recent responses was slow. That means
+     * five out of eight responses.
+     */
     private static final double MOST = 0.6;
 
     private static final double NANOS_PER_SECOND = 1e9;
@@ -23,10 +33,11 @@ final class ExpectedWait {
     private final double meanWeight;
     private final long noticeableNanos;
 
-    /** @param noticeableNanos smaller differences of the response time mean nothing */
+    /** @param noticeableNanos response time differences up to this value are ignored */
     ExpectedWait(List<Endpoint> endpoints, long noticeableNanos) {
         this.noticeableNanos = noticeableNanos;
-        // A child works at as many requests in the same time as the endpoints behind it.
+        // Compute the mean weight per backend. An endpoint that is a child load balancer counts once for each backend
+        // behind it.
         long behind = 0;
         double weights = 0;
         for (Endpoint endpoint : endpoints) {
@@ -36,7 +47,10 @@ final class ExpectedWait {
         this.meanWeight = behind == 0 ? 1 : weights / behind;
     }
 
-    /** Negative if the first one will clearly be quicker, positive if the second one will, 0 if the difference is small. */
+    /**
+     * Returns a negative value if {@code a} is expected to be clearly faster, a positive value if {@code b} is, and 0
+     * otherwise.
+     */
     int compare(Endpoint a, Endpoint b, long nowNanos) {
         long nanosOfA = a.state().responseTime().nanos(nowNanos);
         long nanosOfB = b.state().responseTime().nanos(nowNanos);
@@ -50,14 +64,20 @@ final class ExpectedWait {
         return waitOfA < CLEARLY * waitOfB ? -1 : waitOfB < CLEARLY * waitOfA ? 1 : 0;
     }
 
-    /** On a quiet site all the last responses must be slower, because a wrong guess would leave the endpoint without requests. */
+    /**
+     * Returns whether {@code endpoint} is slower than {@code other}, meaning that most of its recent responses took
+     * clearly longer.
+     *
+     * <p>If both endpoints are idle, all of those responses must have taken longer. The test is stricter under low load
+     * because an endpoint that is wrongly judged slow would then get no requests at all.
+     */
     private boolean isSlower(Endpoint endpoint, Endpoint other, long nanosOfOther, long nowNanos) {
         boolean quiet = endpoint.state().inFlight() + other.state().inFlight() == 0;
         double slower = endpoint.state().responseTime().shareAbove(nanosOfOther / CLEARLY + noticeableNanos, nowNanos);
         return nanosOfOther > 0 && slower >= (quiet ? 1 : MOST);
     }
 
-    /** The estimate for one endpoint; null if it has not answered yet. */
+    /** Returns the estimated wait at an endpoint, or null if it has not responded yet. */
     @Nullable
     Rating rate(Endpoint endpoint, long nowNanos) {
         long nanos = endpoint.state().responseTime().nanos(nowNanos);
@@ -68,7 +88,10 @@ final class ExpectedWait {
                         queue(endpoint) * Math.max(LEAST_NANOS, nanos) / NANOS_PER_SECOND);
     }
 
-    /** Requests in flight with the new one. An endpoint of twice the weight works at twice as many in the same time. */
+    /**
+     * Returns the number of requests in flight, including the new request. The count is scaled on the assumption that
+     * capacity is proportional to weight.
+     */
     private double queue(Endpoint endpoint) {
         return 1 + endpoint.state().inFlight() * meanWeight / endpoint.weight();
     }

@@ -10,12 +10,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests with the same key to the same endpoint, by a {@link MaglevTable}. The table depends only on the addresses and weights,
- * so all load balancers choose the same, also after a restart. Keys of an endpoint that has stopped are spread over the others.
- * Requests without a key are spread at random.
+ * Sends requests with the same key to the same endpoint, using a {@link MaglevTable}. The table depends only on
+ * addresses and weights, so the mapping is the same across load balancers and restarts. The keys of a stopped endpoint
+ * are spread over the remaining endpoints. Requests without a key are distributed randomly.
  */
 final class HashBalancer implements Balancer {
-    /** Places to look at before searching all endpoints. If half of them cannot be used, practically none needs the search. */
+    /**
+     * Number of table slots to try before scanning all endpoints. Even with half of the endpoints unusable, the scan is
+     * almost never needed.
+     */
     private static final int PLACES = 32;
 
     private final Endpoint[] endpoints;
@@ -24,11 +27,12 @@ final class HashBalancer implements Balancer {
     private final AtomicInteger cursor;
 
     /**
-     * Built for the application's first request, since each table needs 64 KiB, and most applications of a large installation are quiet.
-     * Later ones are built by the control thread, because that takes milliseconds.
+     * The lookup table. An application's first table is built on its first request, because a table takes 64 KiB and
+     * most applications in a large installation are idle. Later tables are built in advance on the control thread,
+     * because building takes milliseconds.
      *
-     * <p>Given up when memory is short, and built again for the next request. Otherwise a few members with join tokens could fill the heap
-     * with tables.
+     * <p>The reference is soft, so the table is discarded when memory is low and rebuilt on demand. Otherwise a few
+     * untrusted members could fill the heap with tables by announcing many applications.
      */
     private volatile SoftReference<MaglevTable> table = new SoftReference<>(null);
 
@@ -37,7 +41,7 @@ final class HashBalancer implements Balancer {
         this.cursor = cursor;
         this.endpoints = endpoints.toArray(new Endpoint[0]);
         this.key = key;
-        // Members get new ids when they restart, so the address decides the order.
+        // Sort by address, so that the order stays the same when a backend restarts and gets a new member ID.
         Arrays.sort(this.endpoints, Comparator.comparing(HashBalancer::name));
         if (cursor.get() != 0 && this.endpoints.length > 1) {
             table();
@@ -107,7 +111,7 @@ final class HashBalancer implements Balancer {
     private MaglevTable table() {
         MaglevTable built = table.get();
         if (built == null) {
-            // Two event loops may do this at the same time. Their tables are equal.
+            // Two event loops may race here, which is harmless because they build equal tables.
             built = new MaglevTable(
                     Arrays.stream(endpoints).map(HashBalancer::name).toList(),
                     Arrays.stream(endpoints).mapToInt(Endpoint::weight).toArray(),

@@ -5,10 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the endpoint with the least {@link ExpectedWait} of all. So near and quick ones get the requests until their queues grow; then
- * the others get some too. {@link TwoChoicesBalancer} compares only two endpoints, so far ones always get a part.
+ * Selects the endpoint with the lowest {@link ExpectedWait}. Nearby, fast endpoints receive all requests until their
+ * queues grow, and then traffic spills over to the others. In contrast, {@link TwoChoicesBalancer} compares only two
+ * endpoints, so distant endpoints always receive some traffic.
  *
- * <p>nginx Plus calls this choice {@code least_time}.
+ * <p>nginx Plus calls this policy {@code least_time}.
  */
 final class LatencyBalancer implements Balancer {
     private final Endpoint[] endpoints;

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the endpoint with the fewest requests and sessions in flight relative to its weight. Long ones, such as WebSockets and event
- * streams, count as long as they last. Among equals it chooses by weight, as nginx does ({@code least_conn}).
+ * Selects the endpoint with the fewest requests and sessions in flight relative to its weight. WebSockets and event
+ * streams count for as long as they are open. Ties are broken by weight, as in nginx's {@code least_conn}.
  */
 final class LeastConnectionsBalancer implements Balancer {
     private final Endpoint[] endpoints;

@@ -4,17 +4,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Assigns hashes to numbered owners, evenly, and so that most keep their owner when the owners change (Eisenbud et al., "Maglev: A Fast
- * and Reliable Software Network Load Balancer", NSDI 2016, section 3.4).
+ * An immutable consistent-hashing table that distributes hashes evenly over numbered owners. Most hashes keep their
+ * owner when the set of owners changes (Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer",
+ * NSDI 2016, section 3.4).
  *
- * <p>Each owner has its own order of the slots. The owners take turns; each takes the first free slot in its order. An owner with half
- * the weight of another gets half as many turns. Immutable.
+ * <p>Each owner has its own permutation of the slots. The owners take turns claiming the first free slot in their
+ * permutation, and get turns in proportion to their weights.
  */
 final class MaglevTable {
-    /** The default of the paper. With up to 655 owners, their shares differ by 1 % at most. */
+    /** The default table size from the paper. With up to 655 owners, their shares differ by at most 1%. */
     static final int SLOTS = 65_537;
 
-    /** Owners whose numbers fit into a byte, which halves the table. */
+    /** Up to this many owners, an owner index fits in a byte, which halves the size of the table. */
     private static final int SMALL = 256;
 
     private final int slots;
@@ -22,11 +23,11 @@ final class MaglevTable {
     private final char[] large;
 
     /**
-     * Takes a few milliseconds.
+     * Builds the table, which takes a few milliseconds.
      *
-     * @param names different for each owner, and in the same order wherever the table has to be the same
-     * @param weights positive
-     * @param slots a prime above the number of owners
+     * @param names the unique owner names; their order affects the table
+     * @param weights the owners' weights, which must be positive
+     * @param slots a prime greater than the number of owners
      */
     MaglevTable(List<String> names, int[] weights, int slots) {
         this.slots = slots;
@@ -76,7 +77,7 @@ final class MaglevTable {
         }
     }
 
-    /** Number of the owner. */
+    /** Returns the index of the owner of a hash. */
     int owner(long hash) {
         return ownerOfSlot((int) Long.remainderUnsigned(hash, slots));
     }

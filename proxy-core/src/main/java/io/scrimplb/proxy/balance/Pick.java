@@ -15,8 +15,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a balancer knows about one request: the endpoints that were tried for it, and the time. Also the source of randomness, so that
- * tests can repeat a run. Belongs to one event loop. Used again for the next request.
+ * The per-request state of endpoint selection, such as the endpoints already tried and the current time. It also
+ * supplies random numbers, so that tests are reproducible. An instance is confined to one event loop and is reused for
+ * subsequent requests.
  */
 public final class Pick {
 
@@ -40,13 +41,16 @@ public final class Pick {
         this(ThreadLocalRandom.current().nextLong());
     }
 
-    /** @param seed for the random choices */
+    /** @param seed the seed of the random number generator */
     public Pick(long seed) {
-        // The generator would stay at 0.
+        // With a seed of 0, xorshift would only produce zeros.
         random = seed == 0 ? 1 : seed;
     }
 
-    /** Whether the endpoint must not be chosen, because it was tried, is out of service, is held or is full. */
+    /**
+     * Returns whether the endpoint must not be selected. That is the case if this request has already tried it, or if
+     * it is out of service, suspended by its member, or at its limit of requests in flight.
+     */
     public boolean excludes(Endpoint endpoint) {
         return endpoint.state().health().isExcluded() || isFull(endpoint) || wasTried(endpoint) || !admits(endpoint);
     }
@@ -65,12 +69,15 @@ public final class Pick {
                 .orElse(Standing.EXCLUDED);
     }
 
-    /** Whether only other requests keep the endpoint from taking this one. */
+    /** Returns whether the endpoint is full but otherwise able to take this request. */
     public boolean awaits(Endpoint endpoint) {
         return isFull(endpoint) && endpoint.fit() && endpoint.weight() > 0 && !wasTried(endpoint);
     }
 
-    /** Whether a request whose session is at the endpoint has to go there, or to wait for it. */
+    /**
+     * Returns whether the request must stay with this endpoint, even if that means waiting. Used for requests that are
+     * tied to the endpoint by a sticky cookie or hash key.
+     */
     boolean staysAt(Endpoint endpoint) {
         EndpointHealth health = endpoint.state().health();
         return health.liveness(nowNanos) == Liveness.RUNNING
@@ -79,29 +86,29 @@ public final class Pick {
                 && admits(endpoint);
     }
 
-    /** Whether the endpoint has as many requests in flight as it may have. */
+    /** Returns whether the endpoint has reached its limit of requests in flight. */
     public boolean isFull(Endpoint endpoint) {
         return maxInFlight != Integer.MAX_VALUE
                 && endpoint.state().inFlight() >= capacity(endpoint)
                 && admits(endpoint);
     }
 
-    /** Number of requests that the endpoint may have in flight. */
+    /** Returns the maximum number of requests that the endpoint may have in flight. */
     public long capacity(Endpoint endpoint) {
         return (long) maxInFlight * endpoint.size();
     }
 
-    /** Excludes all endpoints with another version, because a parent has chosen this one; null for none. */
+    /** Restricts the selection to the version chosen by a parent load balancer. Null removes the restriction. */
     public void only(@Nullable String chosen) {
         only = chosen;
     }
 
-    /** Whether a parent has chosen the version. */
+    /** Returns whether a parent load balancer has chosen the version. */
     public boolean isVersionChosen() {
         return only != null;
     }
 
-    /** Whether the endpoint has the version that a parent has chosen, if one has. */
+    /** Returns true unless a parent load balancer has chosen a version other than the endpoint's. */
     public boolean admits(Endpoint endpoint) {
         return only == null || only.equals(endpoint.version());
     }
@@ -115,7 +122,7 @@ public final class Pick {
         return false;
     }
 
-    /** Adds an endpoint to those that were tried. */
+    /** Marks an endpoint as tried, so that it is not selected again. */
     public void exclude(Endpoint endpoint) {
         if (triedCount == tried.length) {
             tried = Arrays.copyOf(tried, 2 * triedCount);
@@ -123,7 +130,7 @@ public final class Pick {
         tried[triedCount++] = endpoint;
     }
 
-    /** Takes an endpoint out of those that were tried. */
+    /** Makes a previously tried endpoint eligible again. */
     public void allow(Endpoint endpoint) {
         for (int i = 0; i < triedCount; i++) {
             if (tried[i] == endpoint) {
@@ -133,33 +140,33 @@ public final class Pick {
         }
     }
 
-    /** Number of endpoints that were tried. */
+    /** Returns the number of endpoints tried so far. */
     public int tried() {
         return triedCount;
     }
 
     /**
-     * Sets the time of the choice.
+     * Sets the time used for endpoint selection.
      *
-     * @param now as {@link System#nanoTime()}
+     * @param now the current {@link System#nanoTime()}
      */
     public void at(long now) {
         nowNanos = now;
     }
 
-    /** Excludes endpoints that have so many requests in flight. */
+    /** Sets the number of requests in flight at which an endpoint is considered full. */
     public void limit(int inFlight) {
         maxInFlight = inFlight;
     }
 
-    /** Allows the endpoints again that were excluded after the first {@code number}. */
+    /** Keeps the first {@code number} tried endpoints excluded and makes the rest eligible again. */
     public void keepTried(int number) {
         while (triedCount > number) {
             tried[--triedCount] = null;
         }
     }
 
-    /** Forgets the request. */
+    /** Clears the per-request state so that this object can be reused. */
     public void reset() {
         keepTried(0);
         maxInFlight = Integer.MAX_VALUE;
@@ -172,18 +179,18 @@ public final class Pick {
         only = null;
     }
 
-    /** The time of the choice, as {@link System#nanoTime()}. */
+    /** Returns the time of the selection, as a {@link System#nanoTime()} value. */
     public long nowNanos() {
         return nowNanos;
     }
 
-    /** Requests with the same key belong together. */
+    /** Sets the request's hash key. Requests with the same key go to the same endpoint. */
     void key(long hash) {
         key = hash;
         keyed = true;
     }
 
-    /** No connection could be made to the endpoint of the client's session. */
+    /** Records that connecting to the endpoint of the client's session failed. */
     public void loseSession() {
         sessionLost = true;
     }
@@ -200,7 +207,7 @@ public final class Pick {
         return keyed ? key : next();
     }
 
-    /** The name of an endpoint that the client's cookie contains; null for none. */
+    /** Returns the endpoint token from the client's cookie, or null if there is none. */
     @Nullable
     String token() {
         return token;
@@ -210,7 +217,7 @@ public final class Pick {
         token = named;
     }
 
-    /** The hundredth of all clients that this one belongs to, 0 to 99; -1 if nobody asked for it. */
+    /** Returns the client's bucket for traffic splitting (0 to 99), or -1 if it was not computed. */
     int percentile() {
         return percentile;
     }
@@ -219,7 +226,7 @@ public final class Pick {
         percentile = ofClient;
     }
 
-    /** The version that the request asks for; null for any. */
+    /** Returns the version that the request asks for, or null if any version is acceptable. */
     @Nullable
     String version() {
         return version;
@@ -229,7 +236,7 @@ public final class Pick {
         version = wanted;
     }
 
-    /** What the request needs; null if no policy asks for it. */
+    /** Returns the request's expected resource cost, or null if the policy does not use costs. */
     @Nullable
     RequestCost cost() {
         return cost;
@@ -239,7 +246,7 @@ public final class Pick {
         cost = expected;
     }
 
-    /** Counts what the request needs at an endpoint that gets it, if the policy asks for that. */
+    /** Adds the request's cost to the endpoint's expected resource use, if the policy uses costs. */
     public void reserve(EndpointState endpoint) {
         RequestCost needed = cost;
         ExpectedUse use = needed == null ? null : endpoint.expectedUse();
@@ -248,7 +255,7 @@ public final class Pick {
         }
     }
 
-    /** The endpoint has done with the request. */
+    /** Subtracts the cost of the finished request from the endpoint's expected resource use. */
     public void release(EndpointState endpoint) {
         RequestCost needed = cost;
         ExpectedUse use = needed == null ? null : endpoint.expectedUse();
@@ -258,19 +265,20 @@ public final class Pick {
     }
 
     /**
-     * Whether a policy should consider the endpoint: it was not tried, nothing speaks against it, and if it joined a moment ago, this
-     * request belongs to the share that it already gets.
+     * Returns whether the endpoint is a good candidate, meaning that it is not excluded and has no known problem.
+     * During slow start, an endpoint qualifies only for a random fraction of requests.
      */
     boolean suits(Endpoint endpoint) {
         if (excludes(endpoint) || !endpoint.fit()) {
             return false;
         }
         SlowStart start = endpoint.state().slowStart();
-        // A key would move twice: away from its old endpoint, and later to the new one.
+        // During slow start, accept a new endpoint for only a random share of requests. Always accept it for requests
+        // with a hash key, or the same key would alternate between endpoints.
         return start == null || keyed || start.share(nowNanos) > (next() >>> 11) * UNIT;
     }
 
-    /** A random number from 0 to {@code bound - 1}. */
+    /** Returns a random number from 0 to {@code bound - 1}. */
     int below(int bound) {
         return (int) ((next() >>> 32) * bound >>> 32);
     }

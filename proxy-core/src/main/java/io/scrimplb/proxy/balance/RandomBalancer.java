@@ -5,14 +5,17 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Draws an endpoint at random, with a probability in proportion to its weight. */
+/** Selects a random endpoint, with a probability proportional to its weight. */
 final class RandomBalancer implements Balancer {
-    /** Draws before searching all endpoints. If half of them cannot be used, one in 250 picks needs the search. */
+    /**
+     * Number of random draws before scanning all endpoints. If half of the endpoints are unusable, about one pick in
+     * 250 needs the scan.
+     */
     private static final int DRAWS = 8;
 
     private final Endpoint[] endpoints;
 
-    /** Sum of the weights up to and including each endpoint. Empty if all are equal. */
+    /** The cumulative weights of the endpoints. Empty if all weights are equal. */
     private final int[] sums;
 
     RandomBalancer(List<Endpoint> endpoints) {
@@ -24,7 +27,7 @@ final class RandomBalancer implements Balancer {
         Arrays.parallelPrefix(sums, Integer::sum);
     }
 
-    /** Draws one, whatever its state. There must be at least one. */
+    /** Returns a random endpoint regardless of its state. The endpoint list must not be empty. */
     private Endpoint draw(Pick pick) {
         if (sums.length == 0) {
             return endpoints[pick.below(endpoints.length)];

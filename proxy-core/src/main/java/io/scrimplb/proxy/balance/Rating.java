@@ -3,18 +3,18 @@ package io.scrimplb.proxy.balance;
 import io.scrimplb.proxy.endpoint.Endpoint;
 
 /**
- * How a policy rates an endpoint for one request. The endpoint with the lowest value is best.
+ * A policy's score for an endpoint, for one request. Lower is better.
  *
- * @param value not negative
+ * @param value the score, never negative
  */
 public record Rating(Measure measure, double value) {
-    /** What the value means. */
+    /** The quantity that a rating measures. */
     public enum Measure {
-        /** Requests and sessions in flight for each 100 of the endpoint's weight. */
+        /** Requests and sessions in flight, normalized to a weight of 100. */
         LOAD("load"),
-        /** Seconds after which the endpoint will probably answer, its queue included. */
+        /** Expected response time in seconds, including queueing. */
         EXPECTED_WAIT("expected-wait-seconds"),
-        /** Part of the CPU or the memory that will be in use if the endpoint gets the request; the larger one. */
+        /** Expected CPU or memory utilization, whichever is higher, if the endpoint receives the request. */
         RESOURCE_USE("resource-use");
 
         private final String label;

@@ -4,23 +4,26 @@ import io.scrimplb.proxy.spec.HashKey;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
-/** What a policy may learn of a request or TCP session. Only valid while {@link Balancer#read} runs. */
+/**
+ * The properties of a request or TCP session that are available to a balancing policy. Valid only during {@link
+ * Balancer#read}.
+ */
 public interface RequestView {
-    /** The client's address. If the request came through trusted proxies, the one that they name. */
+    /** Returns the client's address, as reported by trusted proxies if the request passed through any. */
     InetAddress client();
 
-    /** The first value of a header field, without regard to upper and lower case; null if there is none. */
+    /** Returns the first value of a header, or null if it is absent. The name is case-insensitive. */
     @Nullable
     String header(String name);
 
-    /** The value of a cookie; null if there is none. */
+    /** Returns the value of a cookie, or null if it is absent. */
     @Nullable
     String cookie(String name);
 
-    /** The path as the client wrote it, without the query; empty for a TCP session. */
+    /** Returns the raw path without the query, or an empty string for a TCP session. */
     String path();
 
-    /** The part of the request that a key names; null if it has none. */
+    /** Returns the part of the request selected by a hash key, or null if it is absent. */
     default @Nullable String value(HashKey key) {
         return switch (key.source()) {
             case CLIENT -> client().getHostAddress();

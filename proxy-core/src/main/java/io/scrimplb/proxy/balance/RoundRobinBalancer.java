@@ -7,25 +7,34 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the endpoints in turn, each as often as its weight says.
+ * Selects endpoints by weighted round robin.
  *
- * <p>The endpoints lie on a circle, each on an arc as long as its weight. Each turn moves on by about the golden section of the
- * circle, which spreads the turns of each endpoint evenly (three-gap theorem). The step and the length of the circle have no common
- * divisor, so each point has one turn in a round. Memory depends on the number of endpoints and not on the weights, which backends
- * choose.
+ * <p>Picture a circle on which each endpoint occupies an arc as long as its weight. Each pick moves a fixed step around
+ * the circle and selects the endpoint there. The step is about 0.618 of the circle (the golden section), which spaces
+ * each endpoint's turns evenly (three-gap theorem). The step is also coprime to the circumference, so every point is
+ * visited once per round.
+ *
+ * <p>Only the ends of the arcs are stored, so a backend cannot increase memory use by announcing a huge weight.
  */
 final class RoundRobinBalancer implements Balancer {
     private static final double GOLDEN_SECTION = (Math.sqrt(5) - 1) / 2;
 
-    /** With this many, the turns of an endpoint are at most 3 times as far apart as on average (400 random sets of weights). */
+    /**
+     * Maximum number of candidate step sizes that are compared to find the step that spaces each endpoint's turns most
+     * evenly. In a test with 400 random sets of weights, this many candidates kept the longest gap between an
+     * endpoint's turns within 3 times the average gap.
+     */
     private static final int MAX_STEPS_TRIED = 64;
 
-    /** Turns of unusable endpoints to skip before searching all endpoints. */
+    /** Maximum number of turns skipped because of unusable endpoints before falling back to a full scan. */
     private static final int MAX_SKIPS = 32;
 
     private final Endpoint[] endpoints;
 
-    /** End of each endpoint's arc. The last one is the length of the circle. */
+    /**
+     * The cumulative weights. The endpoints are laid out on a circle as arcs that are proportional to their weights,
+     * and this array holds the end of each arc. The last element is the circumference.
+     */
     private final int[] ends;
 
     private final int step;
@@ -34,7 +43,7 @@ final class RoundRobinBalancer implements Balancer {
     RoundRobinBalancer(List<Endpoint> endpoints, AtomicInteger cursor) {
         this.endpoints = endpoints.toArray(new Endpoint[0]);
         this.ends = ends(endpoints);
-        // With equal weights, simply one after the other.
+        // With equal weights, use the endpoints in order.
         this.step = ends.length == 0 || length() == ends.length ? 1 : step(length());
         this.cursor = cursor;
     }
@@ -60,7 +69,7 @@ final class RoundRobinBalancer implements Balancer {
         return new RoundRobinBalancer(List.of(endpoints), new AtomicInteger(cursor.get()));
     }
 
-    /** Number of turns in a round. */
+    /** Returns the number of turns in a round. */
     private int length() {
         return ends[ends.length - 1];
     }
@@ -86,8 +95,9 @@ final class RoundRobinBalancer implements Balancer {
     }
 
     /**
-     * Of the steps near the golden section, the one that spreads the turns best: the continued fraction of step and length has the
-     * smallest partial quotients.
+     * Returns the step size that spreads the endpoints' turns most evenly. Candidates near the golden section of {@code
+     * length} are compared by expanding {@code length / step} as a continued fraction. The candidate with the smallest
+     * partial quotients wins.
      */
     private static int step(int length) {
         int first = (int) Math.round(length * GOLDEN_SECTION);
@@ -103,7 +113,10 @@ final class RoundRobinBalancer implements Balancer {
         return best;
     }
 
-    /** The largest partial quotient of a reduced fraction; {@link Integer#MAX_VALUE} if the fraction can be reduced. */
+    /**
+     * Returns the largest partial quotient of a fraction, or {@link Integer#MAX_VALUE} if the fraction is not in lowest
+     * terms.
+     */
     private static int largestQuotient(int numerator, int denominator) {
         int largest = 0;
         int a = numerator;

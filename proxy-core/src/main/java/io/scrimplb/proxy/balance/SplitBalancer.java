@@ -20,16 +20,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the versions for a request, and lets the upstream's policy choose among their endpoints. A hash of the client decides, so all load
- * balancers choose the same without a table. When the share of a group grows, its clients stay in it.
+ * Selects a group of versions for a request, then lets the upstream's policy select an endpoint in that group. The
+ * group is determined by a hash of the client, so all load balancers agree without shared state. When a group's share
+ * grows, its existing clients stay in it.
  */
 final class SplitBalancer implements Balancer {
     private static final int PERCENT = 100;
 
-    /** A client with IPv6 changes the rest of its address now and then (RFC 8981). */
+    /**
+     * Length of the address prefix that identifies an IPv6 client. The rest of the address changes periodically (RFC
+     * 8981).
+     */
     private static final int NETWORK_BYTES = 8;
 
-    /** The endpoints of some versions. */
+    /** The endpoints of a group of versions, with the group's share of the clients. */
     private record Group(List<Endpoint> endpoints, Balancer balancer, int percent) {
         Group copy() {
             return new Group(endpoints, balancer.copy(), percent);
@@ -53,7 +57,7 @@ final class SplitBalancer implements Balancer {
             return true;
         }
 
-        /** Whether an endpoint is in service and accepts connections, as far as is known. */
+        /** Returns whether any endpoint in the group is in service and believed to accept connections. */
         boolean accepts() {
             for (int i = 0; i < endpoints.size(); i++) {
                 EndpointHealth health = endpoints.get(i).state().health();
@@ -79,23 +83,29 @@ final class SplitBalancer implements Balancer {
     private final Group[] serving;
     private final Group[] waiting;
 
-    /** By version; empty without a pin. */
+    /** A balancer per version, for requests that pin a version. Empty if pinning is not configured. */
     private final Map<String, Balancer> pinned = new HashMap<>();
 
     private final HashKey key;
     private final Optional<HashKey> pin;
     private final boolean servesElsewhere;
 
-    /** Whether more than one group has a share of the clients. */
+    /** Whether clients are split between two or more groups of versions. */
     private final boolean divides;
 
-    /** Lets other clients go first with each application and version. */
+    /**
+     * Varies the client hash by application and version, so that the same clients are not always the first to get a new
+     * version.
+     */
     private final long salt;
 
-    /** Any balancer of the policy. They all read the same of a request. */
+    /**
+     * The balancer that reads the request data needed for balancing. Any group's balancer will do, because they all
+     * share one policy and so read the same data.
+     */
     private final Balancer reader;
 
-    /** The parameters are those of {@link Balancer#compile}. There must be an endpoint. */
+    /** See {@link Balancer#compile} for the parameters. The endpoint list must not be empty. */
     SplitBalancer(
             BalancePolicy policy,
             SplitSpec split,
@@ -158,7 +168,10 @@ final class SplitBalancer implements Balancer {
         return divides || pin.isPresent() || reader.reads();
     }
 
-    /** Nothing of this depends on the groups, because a request that waits chooses with the balancer of a later snapshot. */
+    /**
+     * Copies the request data needed for balancing into the pick. The version group is chosen later, together with the
+     * endpoint, because the groups may change while the request waits in a queue.
+     */
     @Override
     public void read(RequestView request, Pick pick) {
         reader.read(request, pick);
@@ -187,7 +200,8 @@ final class SplitBalancer implements Balancer {
         }
         Balancer asked = pick.version() == null ? null : pinned.get(pick.version());
         if (asked != null) {
-            // No other version steps in for one that runs: whoever tests it must see its failures.
+            // The request asks for a specific version, so never fall back to another. Whoever is testing that version
+            // needs to see its failures.
             return asked.pick(pick);
         }
         Group own = groupOf(pick);
@@ -196,7 +210,7 @@ final class SplitBalancer implements Balancer {
             return best;
         }
         if (own != null && (own.balancer().session(pick) != null || (divides && own.isOnlyFull(pick)))) {
-            // It is better to wait than to change sides.
+            // Keep the client on its version, even if the request has to wait for an endpoint.
             return best;
         }
         for (Group other : serving) {
@@ -251,7 +265,7 @@ final class SplitBalancer implements Balancer {
         return null;
     }
 
-    /** Null if all groups wait. */
+    /** Returns the serving group to which the client belongs, or null if no group is serving. */
     private @Nullable Group groupOf(Pick pick) {
         for (Group group : serving) {
             if (group.balancer().knowsCookie(pick)) {
@@ -268,14 +282,17 @@ final class SplitBalancer implements Balancer {
         return serving.length == 0 ? null : serving[0];
     }
 
-    /** The first one, unless the second one is better. */
+    /** Returns the endpoint that is more suitable for the request, preferring {@code first} in a tie. */
     private static @Nullable Endpoint better(@Nullable Endpoint first, @Nullable Endpoint second, Pick pick) {
         return first == null || (second != null && !pick.standing(first).isAtLeast(pick.standing(second)))
                 ? second
                 : first;
     }
 
-    /** The waiting group that serves because all before it have stopped; null if there is none. */
+    /**
+     * Returns the group of standby versions that should take over the traffic, or null if none should. A group takes
+     * over when all groups with higher priority have stopped.
+     */
     private @Nullable Group standIn(long nowNanos) {
         for (Group group : serving) {
             if (servesElsewhere ? !group.isKnownToHaveStopped(nowNanos) : !group.hasStopped(nowNanos)) {
@@ -287,7 +304,9 @@ final class SplitBalancer implements Balancer {
                 return group;
             }
         }
-        // All fail. A wrong health check must not take the application down, and must not let a version in either.
+        // Every version group appears to be down, so the health check may be misconfigured. Ignore the check and use
+        // the first group that still accepts connections. Try the serving groups first, so that a bad check does not
+        // activate a standby version.
         for (Group group : serving) {
             if (group.accepts()) {
                 return null;

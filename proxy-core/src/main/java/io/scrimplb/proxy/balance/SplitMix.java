@@ -4,7 +4,10 @@ package io.scrimplb.proxy.balance;
 public final class SplitMix {
     private SplitMix() {}
 
-    /** Spreads each bit over all bits, one to one. Load balancers compare the results, so they must never change. */
+    /**
+     * Mixes the bits of a value bijectively. Load balancers compare the results with each other, so this function must
+     * never change.
+     */
     public static long mix(long value) {
         long x = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
         x = (x ^ (x >>> 27)) * 0x94d049bb133111ebL;

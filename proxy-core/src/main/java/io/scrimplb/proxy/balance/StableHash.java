@@ -1,13 +1,13 @@
 package io.scrimplb.proxy.balance;
 
-/** Hashes of 64 bits. They are the same in every process, so that all load balancers choose the same endpoint. */
+/** Computes 64-bit hashes that are identical in every process, so that all load balancers select the same endpoint. */
 final class StableHash {
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;
 
     private StableHash() {}
 
-    /** FNV-1a with a final mix, since FNV alone hardly changes the upper bits for short texts. */
+    /** Computes FNV-1a followed by a mixing step, because FNV alone barely changes the upper bits for short input. */
     public static long bytes(byte[] bytes, int from, int to) {
         long hash = FNV_OFFSET;
         for (int i = from; i < to; i++) {
@@ -16,7 +16,7 @@ final class StableHash {
         return mix(hash);
     }
 
-    /** For texts of ASCII the same as {@link #bytes}. */
+    /** Hashes a string. For ASCII text, the result equals that of {@link #bytes}. */
     static long text(String text) {
         long hash = FNV_OFFSET;
         for (int i = 0; i < text.length(); i++) {
@@ -25,7 +25,7 @@ final class StableHash {
         return mix(hash);
     }
 
-    /** Also changes 0. */
+    /** Mixes the bits of a value. The added constant prevents 0 from mapping to itself. */
     static long mix(long value) {
         return SplitMix.mix(value + 0x9e3779b97f4a7c15L);
     }

@@ -9,8 +9,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a client on its endpoint by a cookie, which contains the endpoint's {@linkplain EndpointTokens name}. Needs no table of clients, so
- * it works across load balancers and restarts. Another policy chooses for new clients, and when the endpoint has stopped.
+ * Keeps a client on one endpoint by storing the endpoint's {@linkplain EndpointTokens token} in a cookie. No per-client
+ * state is needed, so this works across load balancers and restarts. A fallback policy handles new clients and clients
+ * whose endpoint has stopped.
  */
 final class StickyBalancer implements Balancer {
     private final Balancer first;
@@ -19,7 +20,7 @@ final class StickyBalancer implements Balancer {
     private final Map<String, Endpoint> byToken;
     private final Map<Endpoint, String> tokens;
 
-    /** @param first balancer for the same endpoints */
+    /** @param first the fallback balancer, which must have the same endpoints */
     StickyBalancer(List<Endpoint> endpoints, Balancer first, EndpointTokens naming, CookieSpec spec) {
         this.attributes = spec.attributes();
         this.first = first;
@@ -94,7 +95,8 @@ final class StickyBalancer implements Balancer {
         if (token == null || token.equals(pick.token())) {
             return null;
         }
-        // One request that was repeated elsewhere does not end the session.
+        // An endpoint other than the cookie's answered, for example after a retry. Keep the existing cookie as long as
+        // the endpoint that it names can still serve the session.
         Endpoint bound = named(pick);
         boolean lasts = bound != null
                 && !pick.isSessionLost()

@@ -6,14 +6,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares two endpoints and takes the one that will probably answer sooner (Mitzenmacher, "The Power of Two Choices in
- * Randomized Load Balancing", IEEE TPDS 12(10), 2001). The estimate is that of {@link ExpectedWait}.
+ * Compares two endpoints and selects the endpoint with the lower {@link ExpectedWait} (Mitzenmacher, "The Power of Two
+ * Choices in Randomized Load Balancing", IEEE TPDS 12(10), 2001).
  *
- * <p>The first one is next in turn, and a random second one only wins if it is clearly better. So the weights decide as long as all
- * endpoints do equally well, even over a few requests.
+ * <p>The first candidate is chosen by round robin. The second is random and wins only if it is clearly better. As long
+ * as all endpoints perform equally, traffic therefore follows the weights, even over a few requests.
  */
 final class TwoChoicesBalancer implements Balancer {
-    /** Equal endpoints differ by less, with a cold cache or a pause for garbage collection. */
+    /**
+     * Response time differences up to this value are ignored, because cold caches and GC pauses cause small differences
+     * even between identical endpoints.
+     */
     private static final long NOTICEABLE_NANOS = 10_000_000;
 
     private final Endpoint[] endpoints;
@@ -53,7 +56,7 @@ final class TwoChoicesBalancer implements Balancer {
         return wait.rate(endpoint, pick.nowNanos());
     }
 
-    /** Draws an endpoint other than the given one. */
+    /** Returns a random endpoint other than {@code first}. */
     private static Endpoint another(Endpoint[] all, Endpoint first, Pick pick) {
         Endpoint drawn = all[pick.below(all.length - 1)];
         return drawn == first ? all[all.length - 1] : drawn;

@@ -3,9 +3,10 @@ package io.scrimplb.proxy.check;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 
 /**
- * An endpoint has become healthy or unhealthy.
+ * Reports that an endpoint has become healthy or unhealthy.
  *
- * @param reason why it is unhealthy; empty if it is healthy
- * @param hinted whether {@link HealthChecks#doubt} led to it
+ * @param reason why the endpoint is unhealthy; empty if it is healthy
+ * @param hinted whether the check ran because another load balancer reported the endpoint as unhealthy; see {@link
+ *     HealthChecks#doubt}
  */
 public record CheckChange(EndpointKey endpoint, boolean healthy, String reason, boolean hinted) {}

@@ -9,18 +9,18 @@ import io.scrimplb.proxy.http.MessageExcerpt;
  */
 public record CheckResult(Kind kind, String reason) {
     public CheckResult {
-        // It may quote what the endpoint sent.
+        // Sanitize the reason, which may quote data from the endpoint.
         reason = MessageExcerpt.ofText(reason);
     }
 
     public enum Kind {
         PASSED,
         FAILED,
-        /** No answer in time. The endpoint may just be busy. */
+        /** The check timed out. The endpoint may just be busy. */
         LATE,
-        /** Nothing listens at that address. */
+        /** Nothing is listening at the endpoint's address. */
         REFUSED,
-        /** Says nothing about the endpoint, because the fault is on this side. */
+        /** The check was inconclusive because of a local problem. */
         UNKNOWN
     }
 

@@ -7,10 +7,10 @@ import io.scrimplb.proxy.upstream.Upstream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An endpoint to check, and how.
+ * An endpoint together with the settings for checking its health.
  *
- * @param upstream tells how requests connect to it; checks do the same
- * @param filters those of the upstream; null for none
+ * @param upstream supplies the connection settings, which are the same as for client requests
+ * @param filters the upstream's filters, or null if it has none
  */
 public record CheckTarget(
         Endpoint endpoint,

@@ -21,14 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks one endpoint regularly and records whether it is healthy. Most methods run on its event loop; {@link
- * HealthChecks} calls them there.
+ * Checks one endpoint periodically and records its health. {@link HealthChecks} calls most methods on this object's
+ * event loop.
  */
 final class CheckedEndpoint implements EndpointHealth.Checker {
-    /** A doubted endpoint is checked within this time. Not at once, because one fault may concern many. */
+    /**
+     * Maximum random delay before checking an endpoint that a peer reported as unhealthy. The delay spreads the checks
+     * when one fault affects many endpoints.
+     */
     private static final long DOUBT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Least time between two failures that are logged. Otherwise an application could fill the log. */
+    /** Minimum interval between logged failures, so that an application cannot flood the log. */
     private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final Logger log = LoggerFactory.getLogger(CheckedEndpoint.class);
@@ -40,24 +43,24 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     private final EndpointHealth health;
     private CheckTarget target;
 
-    /** The target that was set last. Only {@link HealthChecks} uses it, under its lock. */
+    /** The most recently requested target. Accessed only by {@link HealthChecks}, under its lock. */
     private CheckTarget latest;
 
     private @Nullable ScheduledFuture<?> next;
     private @Nullable HealthRequest request;
-    /** Who wants to know the next result. Empty for most endpoints. */
+    /** Callbacks waiting for the next result. Usually empty. */
     private final List<Consumer<LastCheck>> waiting = new ArrayList<>(0);
 
     private boolean hinted;
     private boolean stopped;
 
-    /** Time of the last failure that was logged; null for none. */
+    /** Time of the last logged failure, or null if none has been logged. */
     private @Nullable Long loggedNanos;
 
-    /** Whether the last failure was logged, so that its end is logged too. */
+    /** Whether the last failure was logged, in which case the recovery is also logged. */
     private boolean logged;
 
-    /** For other threads. */
+    /** The latest result, published for other threads. */
     private volatile LastCheck last = LastCheck.NONE;
 
     CheckedEndpoint(HealthChecks checks, Loop loop, CheckTarget target) {
@@ -70,22 +73,22 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         this.key = target.endpoint().key();
     }
 
-    /** Any thread. */
+    /** May be called from any thread. */
     Loop loop() {
         return loop;
     }
 
-    /** Any thread. */
+    /** May be called from any thread. */
     EndpointKey key() {
         return key;
     }
 
-    /** The last result. Any thread. */
+    /** Returns the latest result. May be called from any thread. */
     LastCheck last() {
         return last;
     }
 
-    /** Notes the next target. Returns whether it differs from the last one. */
+    /** Records the requested target and returns whether it has changed. */
     boolean next(CheckTarget wanted) {
         boolean different = !wanted.equals(latest);
         latest = wanted;
@@ -115,7 +118,10 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         });
     }
 
-    /** Forgets the results so far and checks as soon as possible. The endpoint is not fit until it has passed. */
+    /**
+     * Discards previous results and schedules a check as soon as possible. The endpoint does not count as healthy until
+     * it passes that check.
+     */
     private void start() {
         if (stopped) {
             return;
@@ -128,7 +134,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         plan(checks.firstDelayNanos());
     }
 
-    /** Changes how to check. */
+    /** Replaces the target, and restarts checking if the health check or the version has changed. */
     void retarget(CheckTarget changed) {
         boolean same = target.check().equals(changed.check())
                 && target.endpoint().version().equals(changed.endpoint().version());
@@ -138,7 +144,11 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         }
     }
 
-    /** Checks soon if the endpoint now belongs to this load balancer's share and the next check is far away. */
+    /**
+     * Called when the load balancers have redistributed the health checks among themselves. If this load balancer is
+     * now responsible for the endpoint and the next check is more than two intervals away, the check is rescheduled to
+     * run sooner.
+     */
     void shareChanged() {
         ScheduledFuture<?> planned = next;
         if (planned != null
@@ -149,7 +159,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         }
     }
 
-    /** Checks soon, because somebody else found the endpoint unhealthy. */
+    /** Schedules an early check because a peer found the endpoint unhealthy. */
     void doubt() {
         if (series.healthy()) {
             hinted = true;
@@ -160,7 +170,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         }
     }
 
-    /** Checks at once. One failure makes the endpoint unhealthy. */
+    /** Checks the endpoint immediately. A single failure marks it unhealthy. */
     void checkNow(Consumer<LastCheck> answer) {
         if (health.isHeld()) {
             answer.accept(last);
@@ -180,7 +190,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         boolean failed = health.failedCheck().isPresent();
         health.checked(null);
         if (failed) {
-            // Nobody will notice any more when it is well again.
+            // Report the endpoint as healthy. It is no longer checked, so it would otherwise stay unhealthy forever.
             checks.changed(new CheckChange(key, true, "", hinted));
         }
     }
@@ -216,7 +226,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         try {
             begun.begin(checks.loops());
         } catch (RuntimeException e) {
-            // An exception would end the checks of this endpoint.
+            // Treat the check as inconclusive. If the exception escaped, the next check would never be scheduled.
             log.debug("could not check {}", target.endpoint(), e);
             begun.abort();
             result(CheckResult.UNKNOWN);
@@ -243,7 +253,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
             }
             hinted &= !passed;
         } else if (series.healthy() && checks.loops().dialer().lacksTunnel(key.address())) {
-            // Nobody knows what runs there when the tunnel is back.
+            // The tunnel to the endpoint is down. Require a new successful check, because a different process may be
+            // running behind the tunnel by the time it reconnects.
             health.requireCheck();
             series.restart();
         }
@@ -265,7 +276,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         Endpoint endpoint = target.endpoint();
         boolean wasHealthy = health.failedCheck().isEmpty();
         health.checked(healthy ? null : new FailedCheck(reason, Instant.now()));
-        // Requests may wait for the first result.
+        // Wake queued requests, which may be waiting for this endpoint to pass its first check.
         target.upstream().queue().wake(Integer.MAX_VALUE);
         if (healthy == wasHealthy) {
             return;

@@ -8,12 +8,12 @@ import io.scrimplb.proxy.h1.H1Resources;
 import io.scrimplb.proxy.http.ResponseHead;
 import java.util.Arrays;
 
-/** Sends a health check by HTTP/1.1 and reads the head of the response. The body is skipped. */
+/** Sends a health check over HTTP/1.1 and reads the response head. The body is discarded. */
 final class H1HealthHandler extends ChannelInboundHandlerAdapter {
 
     private static final int MAX_HEAD_BYTES = 64 * 1024;
 
-    /** The connection is cut after a longer body. */
+    /** The connection is closed if the response body exceeds this size. */
     private static final long MAX_BODY_BYTES = 1024 * 1024;
 
     private final HealthRequest check;
@@ -71,7 +71,7 @@ final class H1HealthHandler extends ChannelInboundHandlerAdapter {
                 check.answered(parsed.status);
                 return;
             }
-            // An interim response, such as 103. The final one follows.
+            // Skip an interim response, such as 103, and look for the final response.
             length -= end;
             System.arraycopy(head, end, head, 0, length);
             end = H1Resources.headEnd(head, 0, length);

@@ -20,7 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 
-/** Sends a health check by HTTP/2 and reads the status of the response. The body is skipped. */
+/** Sends a health check over HTTP/2 and reads the response status. The body is discarded. */
 final class H2HealthHandler extends ByteToMessageDecoder {
     private static final int STREAM = 1;
     private static final long MAX_HEAD_BYTES = 64 * 1024;
@@ -75,7 +75,7 @@ final class H2HealthHandler extends ByteToMessageDecoder {
         }
     }
 
-    /** Says that the connection is not needed any more (RFC 9113, 6.8). */
+    /** Sends GOAWAY and closes the connection (RFC 9113, 6.8). */
     private void end(ChannelHandlerContext ctx) {
         writer.writeGoAway(ctx, 0, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, ctx.newPromise());
         ctx.flush();
@@ -84,7 +84,7 @@ final class H2HealthHandler extends ByteToMessageDecoder {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) throws Exception {
-        // Decodes what is left.
+        // Decode any remaining input first.
         super.channelInactive(ctx);
         check.failed("the connection was closed before a response arrived");
     }
@@ -133,7 +133,7 @@ final class H2HealthHandler extends ByteToMessageDecoder {
             onHeadersRead(ctx, stream, headers, padding, endOfStream);
         }
 
-        /** Returns 0 for a trailer. */
+        /** Returns the status code, or 0 if there is none, as in trailers. */
         private static int status(Http2Headers headers) {
             CharSequence status = headers.status();
             return status == null || !status.toString().matches("[1-9]\\d\\d")
@@ -141,7 +141,10 @@ final class H2HealthHandler extends ByteToMessageDecoder {
                     : Integer.parseInt(status.toString());
         }
 
-        /** Does not return the window. A body that is longer than the window is cut when the time of the check is over. */
+        /**
+         * Discards data without replenishing the flow-control window. A body larger than the window stalls until the
+         * check's timeout closes the connection.
+         */
         @Override
         public int onDataRead(ChannelHandlerContext ctx, int stream, ByteBuf data, int padding, boolean endOfStream) {
             if (endOfStream) {

@@ -17,15 +17,20 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The regular health checks of a proxy. Load balancers in a cluster can divide the endpoints among themselves. Each one then checks its
- * share at every interval and the others' about once a minute. One that finds an unhealthy endpoint tells the others by {@link #doubt}.
- * They check it too and believe only what they see, so a load balancer with a broken network does not mislead the others. An unhealthy
- * endpoint is checked by all of them. Thread-safe.
+ * Runs the periodic health checks of a proxy. Thread-safe.
+ *
+ * <p>Load balancers in a cluster can divide the endpoints among themselves. Each checks its own endpoints at the
+ * configured interval, and the rest about once a minute.
+ *
+ * <p>When a load balancer finds an unhealthy endpoint, its peers are notified through {@link #doubt}. They verify the
+ * report with their own checks, so a load balancer with a broken network cannot mislead them. All load balancers then
+ * keep checking the endpoint until it recovers.
  */
 public final class HealthChecks {
     /**
-     * Checks that begin in a second, on average. One by https takes up to 0.7 ms, so all take a fifth of a core at most. Members with join
-     * tokens choose interval and protocol, and may have thousands of endpoints.
+     * Maximum average number of checks started per second. Without a limit, an untrusted member could overload the
+     * proxy by announcing thousands of HTTPS endpoints with a short check interval. An HTTPS check takes up to 0.7 ms,
+     * so at this rate checks use at most a fifth of a core.
      */
     static final int MAX_PER_SECOND = 300;
 
@@ -33,7 +38,7 @@ public final class HealthChecks {
     private final boolean local;
     private final Map<EndpointState, CheckedEndpoint> checked = new IdentityHashMap<>();
 
-    /** When the last first check is due, as {@link System#nanoTime()}. */
+    /** The {@link System#nanoTime()} at which the most recently scheduled initial check is due. */
     private final AtomicLong lastFirstNanos = new AtomicLong(System.nanoTime());
 
     private volatile long leastDelayNanos;
@@ -46,7 +51,7 @@ public final class HealthChecks {
         this.local = local;
     }
 
-    /** Sets the endpoints to check. Those that are checked already keep their results. */
+    /** Sets the endpoints to check. Endpoints that are already being checked keep their results. */
     public synchronized void follow(Collection<CheckTarget> targets) {
         leastDelayNanos = leastDelayNanos(targets.size());
         Map<EndpointState, CheckedEndpoint> gone = new IdentityHashMap<>(checked);
@@ -55,7 +60,8 @@ public final class HealthChecks {
             gone.remove(state);
             CheckedEndpoint present = checked.get(state);
             if (present == null) {
-                // Always the same loop, so that the end of earlier checks comes before the start of these.
+                // Always assign an endpoint to the same event loop. If its checker is replaced, the old one then stops
+                // before the new one starts.
                 Loop loop = loops.loops()
                         .get(Math.floorMod(state.hashCode(), loops.loops().size()));
                 CheckedEndpoint added = new CheckedEndpoint(this, loop, target);
@@ -73,7 +79,10 @@ public final class HealthChecks {
         });
     }
 
-    /** Time until the first check of an endpoint: none, unless others come before it at {@link #MAX_PER_SECOND}. */
+    /**
+     * Returns the delay before an endpoint's initial check. It is zero unless a delay is needed to stay within {@link
+     * #MAX_PER_SECOND}.
+     */
     long firstDelayNanos() {
         long now = System.nanoTime();
         return lastFirstNanos.updateAndGet(last ->
@@ -81,18 +90,18 @@ public final class HealthChecks {
                 - now;
     }
 
-    /** Whether every endpoint has the result of its first check. */
+    /** Returns whether every endpoint has completed its initial check. */
     public synchronized boolean areAllChecked() {
         return checked.keySet().stream().noneMatch(state -> state.health().has(EndpointFact.UNCHECKED));
     }
 
-    /** Least time between two checks of an endpoint, so that all together keep to {@link #MAX_PER_SECOND}. */
+    /** Returns the minimum check interval per endpoint that keeps the total rate within {@link #MAX_PER_SECOND}. */
     static long leastDelayNanos(int endpoints) {
         return endpoints * (TimeUnit.SECONDS.toNanos(1) / MAX_PER_SECOND);
     }
 
     /**
-     * Sets which endpoints are this proxy's share. All of them by default.
+     * Sets the endpoints that this proxy is responsible for checking. The default is all endpoints.
      *
      * @param endpoints called on event loops; must not block
      */
@@ -102,9 +111,9 @@ public final class HealthChecks {
     }
 
     /**
-     * Somebody else found endpoints unhealthy. They are checked soon, and one failed check is enough to agree.
+     * Schedules an early check of endpoints that a peer found unhealthy. A single failed check confirms the report.
      *
-     * @param endpoints which ones
+     * @param endpoints selects the endpoints
      */
     public synchronized void doubt(Predicate<EndpointKey> endpoints) {
         checked.values().stream()
@@ -113,11 +122,11 @@ public final class HealthChecks {
     }
 
     /**
-     * Checks endpoints at once, for somebody who waits for the result. One failure makes them unhealthy.
+     * Checks endpoints immediately. A single failure marks an endpoint unhealthy.
      *
-     * @param endpoints which ones
-     * @param answer called on an event loop for each of them, so it must not block; not called for an endpoint that is
-     *     removed meanwhile
+     * @param endpoints selects the endpoints
+     * @param answer called on an event loop with each endpoint's result, unless the endpoint is removed first; must not
+     *     block
      */
     public synchronized void checkNow(Predicate<EndpointKey> endpoints, Consumer<LastCheck> answer) {
         checked.values().stream()
@@ -126,9 +135,9 @@ public final class HealthChecks {
     }
 
     /**
-     * The last check of each endpoint that was checked at least once.
+     * Returns the latest result for each endpoint that has been checked at least once.
      *
-     * @param endpoints which ones
+     * @param endpoints selects the endpoints
      */
     public synchronized Map<EndpointKey, LastCheck> last(Predicate<EndpointKey> endpoints) {
         Map<EndpointKey, LastCheck> found = new HashMap<>();
@@ -141,7 +150,7 @@ public final class HealthChecks {
     }
 
     /**
-     * Sets who is told of changes.
+     * Sets the listener for health changes.
      *
      * @param changes called on event loops; must not block
      */
@@ -149,7 +158,7 @@ public final class HealthChecks {
         listener = changes;
     }
 
-    /** Stops all checks. Tells nobody. */
+    /** Stops all checks without notifying the listener. */
     public void close() {
         listener = change -> {};
         follow(List.of());

@@ -35,8 +35,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One check of one endpoint, on a connection of its own. Reports one result, then lets the endpoint finish its response, because
- * applications log connections that break. Runs on its event loop.
+ * A single health check of an endpoint, on a dedicated connection. Confined to one event loop.
+ *
+ * <p>The connection stays open until the response is complete, even though the result is reported earlier. Otherwise
+ * the application would log an aborted connection for each check.
  */
 public final class HealthRequest {
     private final Loop loop;
@@ -47,14 +49,14 @@ public final class HealthRequest {
     private @Nullable Future<?> waiting;
     private @Nullable Channel channel;
 
-    /** @param result is called once, unless {@link #abort} is called before. May be called before {@link #begin} returns */
+    /** @param result called once, possibly before {@link #begin} returns, unless {@link #abort} is called first */
     public HealthRequest(Loop loop, CheckTarget target, Consumer<CheckResult> result) {
         this.loop = loop;
         this.target = target;
         this.result = result;
     }
 
-    /** Connects. To be called once, on the event loop. */
+    /** Starts the check. Must be called once, on the event loop. */
     public void begin(EventLoops loops) {
         ConnectionSpec connection = target.upstream().connection();
         Duration timeout = target.check().timeout();
@@ -67,7 +69,8 @@ public final class HealthRequest {
         if (connection.protocol() == EndpointProtocol.HTTPS) {
             EndpointTls tls = target.upstream().tls();
             if (tls == null) {
-                // The status shows the problem. Requests fail too, which is counted where they do.
+                // TLS could not be set up for this upstream, so treat the check as inconclusive. The status output
+                // already shows the TLS problem.
                 report(CheckResult.UNKNOWN);
                 return;
             }
@@ -88,7 +91,10 @@ public final class HealthRequest {
                 .channel();
     }
 
-    /** Names the proxy as the client. Some servers, such as gunicorn, refuse a header without addresses. */
+    /**
+     * Builds the PROXY protocol header for a health check. A check has no real client, but servers such as gunicorn
+     * reject a header without addresses, so the proxy gives its own address.
+     */
     private byte[] proxyHeader(Channel open) {
         InetSocketAddress own = ownAddress(open);
         InetSocketAddress listener = new InetSocketAddress(own.getAddress(), site().port());
@@ -96,7 +102,7 @@ public final class HealthRequest {
                 target.upstream().connection().proxyProtocol(), new ClientAddresses(own, listener, false));
     }
 
-    /** A stream of a tunnel may have none. */
+    /** Returns the channel's local address, or a loopback address for a tunnel stream that has none. */
     private InetSocketAddress ownAddress(Channel open) {
         return open.localAddress() instanceof InetSocketAddress own && own.getPort() != 0
                 ? own
@@ -107,7 +113,7 @@ public final class HealthRequest {
         return target.upstream().health().site();
     }
 
-    /** Stops without a result. */
+    /** Cancels the check without reporting a result. */
     public void abort() {
         reported = true;
         end();
@@ -126,7 +132,7 @@ public final class HealthRequest {
         end();
     }
 
-    /** The endpoint has sent the head of its final response. */
+    /** Reports the result based on the status of the endpoint's final response. */
     void answered(int status) {
         HealthCheckSpec check = target.check();
         if (check.expectedStatus().stream().anyMatch(range -> range.contains(status))) {
@@ -138,7 +144,7 @@ public final class HealthRequest {
         }
     }
 
-    /** The endpoint has sent no valid response, or none at all. Does nothing after {@link #answered}. */
+    /** Reports an invalid or missing response. Does nothing after {@link #answered}. */
     void failed(String fault) {
         report(CheckResult.failed(request() + ": " + fault));
     }

@@ -3,13 +3,13 @@ package io.scrimplb.proxy.check;
 import java.util.OptionalLong;
 
 /**
- * How the last check of an endpoint ended, and when one passed.
+ * The result of an endpoint's latest health check and the time of its last success.
  *
- * @param passedNanos when the last successful check ended, by {@link System#nanoTime}; empty if none passed
- * @param failure why the last check failed; empty if it passed
+ * @param passedNanos the {@link System#nanoTime} at which the last successful check ended; empty if no check has passed
+ * @param failure why the latest check failed; empty if it passed
  */
 public record LastCheck(OptionalLong passedNanos, String failure) {
-    /** Nothing was checked. */
+    /** Indicates that no check has completed yet. */
     public static final LastCheck NONE = new LastCheck(OptionalLong.empty(), "");
 
     LastCheck next(CheckResult result, long now) {

@@ -1,8 +1,8 @@
 /**
- * Regular health checks of endpoints. {@link io.scrimplb.proxy.check.HealthChecks} has one {@link
- * io.scrimplb.proxy.check.CheckedEndpoint} for each endpoint, which sends the checks and tells the result to {@link
- * io.scrimplb.proxy.health.EndpointHealth}. When to check and what the results mean is decided in {@link
- * io.scrimplb.proxy.health.HealthCheckState}.
+ * Periodic health checks. {@link io.scrimplb.proxy.check.HealthChecks} keeps one {@link
+ * io.scrimplb.proxy.check.CheckedEndpoint} per endpoint, which sends the checks and reports the results to {@link
+ * io.scrimplb.proxy.health.EndpointHealth}. {@link io.scrimplb.proxy.health.HealthCheckState} decides when to check and
+ * how to interpret the results.
  */
 @NullMarked
 package io.scrimplb.proxy.check;

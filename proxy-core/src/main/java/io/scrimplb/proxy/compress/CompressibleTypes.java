@@ -3,10 +3,10 @@ package io.scrimplb.proxy.compress;
 import java.util.Locale;
 import java.util.Set;
 
-/** Knows which media types are worth compressing. */
+/** Determines which media types are worth compressing. */
 final class CompressibleTypes {
 
-    /** Besides text, JSON and XML. */
+    /** Compressible media types other than text, JSON and XML. */
     private static final Set<String> OTHERS = Set.of(
             "application/javascript",
             "application/x-javascript",
@@ -36,7 +36,8 @@ final class CompressibleTypes {
         String type = (semicolon < 0 ? contentType : contentType.substring(0, semicolon))
                 .strip()
                 .toLowerCase(Locale.ROOT);
-        // Event streams stay open for hours. gRPC and Connect compress each message themselves.
+        // Skip event streams, which would occupy a compressor for hours. Also skip gRPC and Connect, which compress
+        // each message themselves.
         if (type.equals("text/event-stream")
                 || type.startsWith("application/grpc")
                 || type.startsWith("application/connect+")) {

@@ -6,27 +6,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The processor time and memory that compression may take of one event loop, and each tenant's share of them. Times are nanoseconds of
- * the caller's clock. Not thread-safe.
+ * Limits the CPU time and memory used for compression on one event loop, both in total and per tenant. Times are in
+ * nanoseconds on the caller's clock. Not thread-safe.
  */
 final class CompressionBudget {
 
-    /** Compression gets half of a loop's time in the long run, so that the other half forwards requests. */
+    /** Limits compression to half of a loop's time on average, leaving the rest for forwarding requests. */
     private static final int TIME_PART = 2;
 
     private static final int TIME_PART_OF_TENANT = 8;
 
-    /** Time that can be saved up for a burst. A tenant can save half of it. */
+    /**
+     * Maximum amount of unused CPU time that an event loop can save up for a later burst of compression. A single
+     * tenant can save up half as much.
+     */
     static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Accounts of tenants beyond which those that are back to new are dropped. */
+    /** Number of tenant accounts at which idle accounts are discarded. */
     private static final int FEW_TENANTS = 64;
 
     private final LongSupplier memoryLimit;
     private final Account all;
     private final Map<String, Account> tenants = new HashMap<>();
 
-    /** A token bucket of time, and the memory in use. */
+    /** Tracks CPU time in a token bucket, along with the memory in use. */
     private static final class Account {
         private final int timePart;
         private final long burstNanos;
@@ -47,22 +50,26 @@ final class CompressionBudget {
             return savedNanos;
         }
 
-        /** One compressor always fits, however many loops share a small memory. */
+        /**
+         * Returns whether an allocation fits within the limit. The first compressor is always allowed, however small
+         * the loop's memory share is.
+         */
         boolean fits(long bytes, long limit) {
             return heldBytes == 0 || heldBytes + bytes <= limit;
         }
     }
 
-    /** @param memoryLimit bytes that all compressors may hold at the moment */
+    /** @param memoryLimit supplies the current limit, in bytes, for all compressors together */
     CompressionBudget(LongSupplier memoryLimit, long nowNanos) {
         this.memoryLimit = memoryLimit;
         this.all = new Account(TIME_PART, BURST_NANOS, nowNanos);
     }
 
     /**
-     * Whether there is time left. Tenants together leave the last quarter of a burst to the operator.
+     * Returns whether the tenant may spend more CPU time on compression. The last quarter of the event loop's time
+     * budget is reserved for the operator's applications. Tenants are refused once only that quarter is left.
      *
-     * @param tenant empty for the operator
+     * @param tenant the tenant, or an empty string for the operator
      */
     boolean hasTime(String tenant, long nowNanos) {
         long saved = all.saved(nowNanos);
@@ -79,7 +86,10 @@ final class CompressionBudget {
         }
     }
 
-    /** Takes memory if there is enough. A tenant gets half of it, and all tenants leave a quarter to the operator. */
+    /**
+     * Reserves memory and returns whether enough was available. A tenant may use half of the limit, and a quarter is
+     * reserved for the operator.
+     */
     boolean reserve(String tenant, long bytes, long nowNanos) {
         long limit = memoryLimit.getAsLong();
         boolean fits = tenant.isEmpty()

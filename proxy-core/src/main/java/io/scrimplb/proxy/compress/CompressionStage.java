@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Decides whether one response is compressed, and writes the headers that go with it. Used on one event loop. */
+/** Decides whether to compress a response and adjusts its headers accordingly. Confined to one event loop. */
 public final class CompressionStage implements ResponseStage {
 
-    /** A smaller body fits into one packet with its header anyway. */
+    /** Minimum body size for compression. A smaller response fits in a single packet anyway. */
     private static final int MIN_BYTES = 512;
 
     private static final String ACCEPT_ENCODING = "Accept-Encoding";
@@ -24,14 +24,14 @@ public final class CompressionStage implements ResponseStage {
     private final String tenant;
     private final List<ContentCoding> accepted;
 
-    /** The client's {@code If-None-Match} if it has tags of compressed responses; else empty. */
+    /** The client's {@code If-None-Match} value if it contains ETags of compressed responses, otherwise empty. */
     private final String cachedTags;
 
     private boolean forbidden;
 
     /**
-     * @param tenant whose share it uses
-     * @param edits of the request; its conditions get the application's entity tags back
+     * @param tenant the tenant whose compression budget is charged
+     * @param edits receives the request header edits that restore the application's ETags in conditional headers
      */
     public CompressionStage(Compressors compressors, String tenant, RequestHead request, HeaderEdits edits) {
         this.compressors = compressors;
@@ -39,8 +39,10 @@ public final class CompressionStage implements ResponseStage {
         boolean unchanged = !value(request, "range").isEmpty() || hasNoTransform(value(request, "cache-control"));
         accepted = unchanged ? List.of() : ContentCoding.accepted(value(request, "accept-encoding"));
         List<ContentCoding> all = List.of(ContentCoding.values());
-        // A 304 must not confirm a copy in a coding that this request cannot use. Chromium would take a range from its
-        // compressed copy.
+        // Convert the ETags of compressed responses back to the application's original ETags. For GET and HEAD, do so
+        // only for encodings that this response could use.
+        // For example, a range response is never compressed. If a 304 validated a gzipped copy, Chromium would take the
+        // range from the gzipped bytes.
         boolean reads = request.methodIs("GET") || request.methodIs("HEAD");
         cachedTags = restoreTags(request, "If-None-Match", reads ? accepted : all, edits);
         restoreTags(request, "If-Match", all, edits);
@@ -51,7 +53,10 @@ public final class CompressionStage implements ResponseStage {
         forbidden = true;
     }
 
-    /** Returns the client's value if it was changed, else an empty text. */
+    /**
+     * Converts the ETags of compressed responses in a conditional request header back to the ETags that the application
+     * issued. Returns the header value as the client sent it, or an empty string if nothing was converted.
+     */
     private static String restoreTags(
             RequestHead request, String name, List<ContentCoding> codings, HeaderEdits edits) {
         String sent = value(request, name.toLowerCase(Locale.ROOT));
@@ -60,7 +65,7 @@ public final class CompressionStage implements ResponseStage {
             return "";
         }
         HeaderEdit edit = HeaderEdit.set(name, original);
-        // An earlier filter may have removed the header.
+        // Do not add the header back if an earlier filter has removed it.
         if (!edits.drops(edit.line(), 0, edit.nameLength())) {
             edits.put(edit);
         }
@@ -70,7 +75,7 @@ public final class CompressionStage implements ResponseStage {
     @Override
     public void onResponse(Response response) {
         int status = response.status();
-        // Errors of the proxy must stay cheap, because a flood causes them.
+        // Do not compress the proxy's own error responses, which must stay cheap during a request flood.
         if (status == 204 || status == 205 || response.cause().isPresent()) {
             return;
         }
@@ -95,7 +100,10 @@ public final class CompressionStage implements ResponseStage {
         }
     }
 
-    /** A cache finds the response that a 304 confirms by its tag (RFC 9111, 4.3.4). */
+    /**
+     * Replaces the application's ETag in a 304 response with the ETag of the compressed copy that the client has
+     * cached. A cache needs the matching ETag to find its stored response (RFC 9111, 4.3.4).
+     */
     private void repeatCachedTag(String own, Response response) {
         for (ContentCoding coding : accepted) {
             String tag = EntityTags.compressed(own, coding);
@@ -106,7 +114,11 @@ public final class CompressionStage implements ResponseStage {
         }
     }
 
-    /** Whether some client may get this content compressed. A 206 or 304 does not tell its size, and a 304 seldom its type. */
+    /**
+     * Returns whether this content might be compressed for any client. The minimum size is not checked for a 206 or 304
+     * response, which does not reveal the full size. A 304 usually has no content type either, and is then assumed to
+     * be compressible.
+     */
     private static boolean isCompressible(int status, List<HttpHeader> headers, long length) {
         String coding = value(headers, "Content-Encoding");
         return (status == 206 || status == 304 || length < 0 || length >= MIN_BYTES)
@@ -137,7 +149,7 @@ public final class CompressionStage implements ResponseStage {
         return false;
     }
 
-    /** All lines of a field as one list; empty if there is none. */
+    /** Returns all values of a header joined by commas, or an empty string if it is absent. */
     private static String value(List<HttpHeader> headers, String name) {
         String all = "";
         for (HttpHeader header : headers) {
@@ -146,7 +158,7 @@ public final class CompressionStage implements ResponseStage {
         return all;
     }
 
-    /** @param name in lower case */
+    /** @param name the header name in lower case */
     private static String value(RequestHead request, String name) {
         HeaderLines lines = request.lines;
         String all = "";

@@ -5,12 +5,15 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Compresses the body of one response, and charges its time to the {@link CompressionBudget}. If the time runs out on the way, the rest of
- * the body is only wrapped in the format that the header has promised.
+ * Compresses one response body and charges the CPU time to the {@link CompressionBudget}. If the budget runs out, the
+ * rest of the body is sent as uncompressed blocks of the same format.
  */
 final class Compressor implements BodyTransformer {
 
-    /** A call is charged with at most this and {@link #MAX_NANOS_PER_BYTE}. If it takes longer, the thread was paused. */
+    /**
+     * The CPU time charged for one call to the encoder is capped at this value plus {@link #MAX_NANOS_PER_BYTE} per
+     * byte. A call takes longer only if the thread was paused, and a pause should not use up the compression budget.
+     */
     private static final long MAX_NANOS_PER_CALL = 2_000_000;
 
     private static final long MAX_NANOS_PER_BYTE = 100;
@@ -21,14 +24,14 @@ final class Compressor implements BodyTransformer {
     private final String tenant;
     private final byte[] piece;
 
-    /** Whether it has its memory, and so still compresses. */
+    /** Whether this compressor still holds its memory and is compressing. */
     private boolean active = true;
 
     private boolean unflushed;
 
     /**
-     * @param budget has reserved the memory for it
-     * @param piece for use during a call
+     * @param budget the budget, in which the compressor's memory has already been reserved
+     * @param piece a scratch buffer, used only during a call
      */
     Compressor(ContentCoding coding, Encoder encoder, CompressionBudget budget, String tenant, byte[] piece) {
         this.coding = coding;
@@ -75,7 +78,7 @@ final class Compressor implements BodyTransformer {
         charge(start, 0);
     }
 
-    /** Returns the time now. */
+    /** Charges the elapsed time to the budget and returns the current time. */
     private long charge(long startNanos, int bytes) {
         long now = System.nanoTime();
         budget.spend(tenant, Math.min(now - startNanos, MAX_NANOS_PER_CALL + bytes * MAX_NANOS_PER_BYTE), now);

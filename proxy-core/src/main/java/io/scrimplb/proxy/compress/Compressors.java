@@ -6,22 +6,25 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Gives out the compressors of one event loop, while there is memory and processor time for them. Only used on that loop. */
+/** Creates compressors as long as memory and CPU time are available. Confined to one event loop. */
 public final class Compressors {
 
-    /** Compressors take at most this part of the loop's share of the heap. */
+    /** Limits compressors to a third of the loop's share of the heap. */
     private static final int MEMORY_PART = 3;
 
-    /** No compressor is opened while more of the memory budget is used, so that none causes an eviction. */
+    /**
+     * New responses are sent uncompressed once more than this fraction of the memory budget is in use. Otherwise
+     * compression could force the proxy to close connections to free memory.
+     */
     private static final double MAX_UTILIZATION = 0.7;
 
-    /** Bytes that go to a library in one call. */
+    /** Maximum number of bytes passed to a compression library per call. */
     static final int PIECE_BYTES = 32 * 1024;
 
     private final CompressionBudget budget;
     private final BooleanSupplier shortOfMemory;
 
-    // All compressors of the loop use these during a call.
+    // Scratch buffers shared by all compressors on this loop.
     private final byte[] input = new byte[PIECE_BYTES];
     private final byte[] output = new byte[PIECE_BYTES];
 
@@ -36,16 +39,19 @@ public final class Compressors {
         this.shortOfMemory = shortOfMemory;
     }
 
-    /** Unpacks and loads the native library of zstd, which an event loop should not wait for. Any thread; only the first call works. */
+    /**
+     * Unpacks and loads the native zstd library in advance, so that no event loop blocks on it. May be called from any
+     * thread. Subsequent calls do nothing.
+     */
     public static void loadLibraries() {
         var unused = ZstdEncoder.isAvailable();
     }
 
     /**
-     * Opens a compressor for the first coding that is possible now. The caller closes it.
+     * Opens a compressor for the first accepted coding that is currently available. The caller must close it.
      *
-     * @param length of the content; negative if it is not known
-     * @return null if the response has to stay uncompressed
+     * @param length the content length, or a negative value if unknown
+     * @return the compressor, or null if the response must be sent uncompressed
      */
     @Nullable
     Compressor open(List<ContentCoding> accepted, String tenant, long length) {

@@ -19,7 +19,7 @@ enum ContentCoding {
         this.stateBytes = stateBytes;
     }
 
-    /** Its name in headers. */
+    /** Returns the name of the coding in HTTP headers. */
     String token() {
         return token;
     }
@@ -28,14 +28,15 @@ enum ContentCoding {
         return HeaderEdit.set("Content-Encoding", token);
     }
 
-    /** Memory that one compressor takes. */
+    /** Returns the memory used by one compressor. */
     int stateBytes() {
         return stateBytes;
     }
 
     /**
-     * The codings that a client likes at least as much as none, the best first (RFC 9110, 12.5.3). With equal weights zstd comes
-     * first, unless only {@code *} allows it: many clients that send {@code *} cannot read zstd.
+     * Returns the codings that the client accepts, most preferred first (RFC 9110, 12.5.3). A coding is omitted if the
+     * client ranks it below an uncompressed response. On a tie, zstd wins only if the client names it explicitly,
+     * because many clients that send {@code *} cannot decode zstd.
      */
     static List<ContentCoding> accepted(String acceptEncoding) {
         AcceptEncoding client = new AcceptEncoding(acceptEncoding);

@@ -4,26 +4,32 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Writes one stream in a compressed format. It takes native memory with the first byte. The consumer of the output is done with a buffer
- * when it returns.
+ * Encodes one stream in a compressed format. Native memory is allocated on the first write. The output consumer must
+ * not keep a buffer after it returns.
  */
 interface Encoder {
 
-    /** Takes 1 to {@link Compressors#PIECE_BYTES} bytes from the start of an array. */
+    /**
+     * Encodes the first {@code length} bytes of the array. The length must be between 1 and {@link
+     * Compressors#PIECE_BYTES}.
+     */
     void write(byte[] data, int length, Consumer<ByteBuffer> out);
 
-    /** Writes what the receiver needs to decode all data so far. Only after a {@link #write}. */
+    /**
+     * Flushes the output so that the receiver can decode all data written so far. May only be called after {@link
+     * #write}.
+     */
     void flush(Consumer<ByteBuffer> out);
 
     /**
-     * Frees the native memory, and puts all further data into blocks that are not compressed. These cost no more than a copy. Only directly
-     * after a {@link #flush}.
+     * Frees the native memory and switches to uncompressed blocks, which cost no more than a copy. May only be called
+     * directly after {@link #flush}.
      */
     void storeFromNowOn();
 
     /** Ends the stream. */
     void finish(Consumer<ByteBuffer> out);
 
-    /** Frees the native memory. May be called again. */
+    /** Frees the native memory. May be called repeatedly. */
     void close();
 }

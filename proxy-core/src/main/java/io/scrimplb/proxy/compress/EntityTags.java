@@ -4,9 +4,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Gives compressed responses entity tags of their own (RFC 9110, 8.8.3), and gives the application its own tags back. The strong tag {@code
- * "a"} becomes {@code W/"a-gzip"}. It is weak because the bytes depend on how the response was read. The suffix tells it from a weak tag of
- * the application, so conditions work even if the application compares tags as plain text.
+ * Converts between an application's ETags and the ETags of compressed responses, which must differ (RFC 9110, 8.8.3).
+ * For example, {@code "a"} becomes {@code W/"a-gzip"}.
+ *
+ * <p>The new tag is weak because the same content does not always compress to the same bytes.
+ *
+ * <p>The suffix lets the proxy recognize its own tags in a conditional request and restore the original tags for the
+ * application.
  */
 final class EntityTags {
 
@@ -14,7 +18,10 @@ final class EntityTags {
 
     private EntityTags() {}
 
-    /** The tag of the compressed response. A weak tag stays as it is, since it holds for all codings. */
+    /**
+     * Returns the ETag for the compressed response. A weak tag is returned unchanged, since it is valid for all
+     * codings.
+     */
     static String compressed(String tag, ContentCoding coding) {
         if (tag.length() < 2 || !tag.startsWith("\"") || !tag.endsWith("\"")) {
             return tag;
@@ -22,7 +29,10 @@ final class EntityTags {
         return "W/" + tag.substring(0, tag.length() - 1) + "-" + coding.token() + "\"";
     }
 
-    /** The value of {@code If-None-Match} or {@code If-Match} with the application's tags for those of these codings. */
+    /**
+     * Converts the ETags of compressed responses back to the application's original ETags. The input is an {@code
+     * If-None-Match} or {@code If-Match} value. A tag is converted only if it names one of the given codings.
+     */
     static String original(String tags, List<ContentCoding> codings) {
         return COMPRESSED
                 .matcher(tags)

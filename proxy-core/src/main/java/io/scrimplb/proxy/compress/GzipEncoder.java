@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 /** Writes gzip (RFC 1952) with the zlib of the JDK. */
 final class GzipEncoder implements Encoder {
 
-    /** Level 6 makes HTML 7% smaller, and takes 60% more time. */
+    /** The compression level. The usual level 6 would make HTML only 7% smaller and take 60% longer. */
     private static final int LEVEL = 4;
 
-    /** Deflate, without a name or a time, from an unknown system. */
+    /** The gzip header: deflate method, no file name, no timestamp, unknown operating system. */
     private static final byte[] HEADER = {0x1f, (byte) 0x8b, 8, 0, 0, 0, 0, 0, 0, (byte) 0xff};
 
     private final byte[] output;
@@ -21,10 +21,10 @@ final class GzipEncoder implements Encoder {
     private @Nullable Deflater deflater;
     private boolean storing;
 
-    /** Modulo 2^32, as the format has it. */
+    /** The uncompressed size modulo 2^32, as the gzip format requires. */
     private int size;
 
-    /** @param output for use during a call */
+    /** @param output a scratch buffer, used only during a call */
     GzipEncoder(byte[] output) {
         this.output = output;
     }
@@ -99,7 +99,10 @@ final class GzipEncoder implements Encoder {
         return written;
     }
 
-    /** The header of a block that is not compressed (RFC 1951, 3.2.4). A flush has ended the block before at a whole byte. */
+    /**
+     * Returns the header of an uncompressed block (RFC 1951, 3.2.4). The preceding flush has aligned the stream to a
+     * byte boundary.
+     */
     private static ByteBuffer storedBlock(int length, boolean last) {
         return littleEndian(5)
                 .put((byte) (last ? 1 : 0))

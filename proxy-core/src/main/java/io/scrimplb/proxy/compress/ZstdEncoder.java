@@ -11,10 +11,11 @@ import org.slf4j.LoggerFactory;
 /** Writes one frame of Zstandard (RFC 8878) with the native library of zstd-jni. */
 final class ZstdEncoder implements Encoder {
 
-    /** Compresses like gzip at level 4, in a quarter of the time. */
+    /** This level compresses as well as gzip level 4, in a quarter of the time. */
     private static final int LEVEL = 3;
 
-    // Powers of two. With the library's own sizes for this level, a response of unknown length would take 3.5 MB.
+    // Sizes of zstd's window and search tables, as base-2 logarithms. They are kept small because the defaults need 3.5
+    // MB for each response of unknown length.
     private static final int WINDOW_LOG = 16;
     private static final int HASH_LOG = 14;
     private static final int CHAIN_LOG = 13;
@@ -27,15 +28,16 @@ final class ZstdEncoder implements Encoder {
     private boolean storing;
 
     /**
-     * @param contentLength lets the library take less memory for little content; negative if it is not known
-     * @param output for use during a call
+     * @param contentLength the content length, which lets the library allocate less for small bodies; negative if
+     *     unknown
+     * @param output a scratch buffer, used only during a call
      */
     ZstdEncoder(long contentLength, byte[] output) {
         this.contentLength = contentLength;
         this.output = output;
     }
 
-    /** Whether the native library works on this machine. The first call loads it. */
+    /** Returns whether the native library works on this machine. The first call loads it. */
     static boolean isAvailable() {
         return AVAILABLE;
     }
@@ -104,7 +106,10 @@ final class ZstdEncoder implements Encoder {
         } while (!done);
     }
 
-    /** Returns whether the library has written all that the directive asks for. */
+    /**
+     * Compresses input. Returns whether zstd has finished the operation that {@code directive} requests, such as ending
+     * the frame.
+     */
     private boolean compress(ByteBuffer source, EndDirective directive, Consumer<ByteBuffer> out) {
         ByteBuffer target = ByteBuffer.wrap(output);
         boolean done = started().compressByteBufferStream(target, source, directive);
@@ -129,7 +134,10 @@ final class ZstdEncoder implements Encoder {
         return zstd;
     }
 
-    /** The header of a block that is not compressed (RFC 8878, 3.1.1.2). The frame has no checksum that would have to cover it. */
+    /**
+     * Returns the header of an uncompressed block (RFC 8878, 3.1.1.2). Uncompressed blocks can be appended without
+     * going through the zstd library, because the frame has no checksum that would need updating.
+     */
     private static ByteBuffer rawBlock(int length, boolean last) {
         int header = (length << 3) | (last ? 1 : 0);
         return ByteBuffer.wrap(new byte[] {(byte) header, (byte) (header >> 8), (byte) (header >> 16)});

@@ -1,7 +1,8 @@
 /**
- * Compression of responses with zstd and gzip. A {@link io.scrimplb.proxy.compress.CompressionStage} decides about one response and
- * writes its headers. The {@link io.scrimplb.proxy.compress.Compressors} of an event loop give it a compressor while there is memory and
- * processor time for one. No class of this package is loaded until an application asks for compression.
+ * Response compression with zstd and gzip. A {@link io.scrimplb.proxy.compress.CompressionStage} decides whether to
+ * compress a response and adjusts its headers. It obtains a compressor from the event loop's {@link
+ * io.scrimplb.proxy.compress.Compressors} if enough memory and CPU time are available. No class in this package is
+ * loaded until an application enables compression.
  */
 @NullMarked
 package io.scrimplb.proxy.compress;

@@ -9,8 +9,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One address of an application, in one snapshot. Immutable except for its {@link EndpointState}, which the endpoints with the same
- * key in all snapshots share.
+ * One address of an application within a snapshot. It is immutable except for its {@link EndpointState}, which is
+ * shared across snapshots by endpoints with the same key.
  */
 public final class Endpoint {
     private final EndpointKey key;
@@ -22,10 +22,11 @@ public final class Endpoint {
     private final Optional<LocalContent> content;
 
     /**
-     * @param version of the application there; empty if it has none
-     * @param child what is behind it if it is another load balancer; null for an application
-     * @param name by which its member tells it from its other endpoints of the upstream; may be empty
-     * @param content the directory or Unix socket behind it; empty for an application that listens on the port itself
+     * @param version the application version, or empty if there is none
+     * @param child describes the child load balancer at this address, or null for an application
+     * @param name distinguishes the endpoint from its member's other endpoints in the upstream; may be empty
+     * @param content the directory or Unix socket behind the endpoint; empty if the application listens on the port
+     *     itself
      */
     public Endpoint(
             EndpointKey key,
@@ -48,7 +49,10 @@ public final class Endpoint {
         return key;
     }
 
-    /** By which its member tells it from its other endpoints of the upstream; may be empty. */
+    /**
+     * Returns the name that distinguishes this endpoint from its member's other endpoints in the upstream. May be
+     * empty.
+     */
     public String name() {
         return name;
     }
@@ -58,15 +62,20 @@ public final class Endpoint {
     }
 
     /**
-     * Whether the endpoint may answer a request from another path, as a file server with a fallback or a child with a rewrite does. Only
-     * such an endpoint may be sent a {@link LocalContent#QUESTION} about where a request would end up. An ordinary application does not
-     * know that header, and would carry out the request before its protection has been checked.
+     * Returns whether the endpoint may serve a different path than the one requested. Examples are a file server with a
+     * fallback file and a child load balancer with a rewrite.
+     *
+     * <p>The proxy needs the final path for its access check. It asks such an endpoint for that path by sending a
+     * request with the {@link LocalContent#QUESTION} header value.
+     *
+     * <p>This method must return false for an ordinary application, which would ignore the header and execute the
+     * unchecked request.
      */
     public boolean mayChangePath() {
         return content.isPresent() && content.get().mayChangePath();
     }
 
-    /** Whether both are on the same host, and have the same port, directory or Unix socket there. */
+    /** Returns whether both endpoints lead to the same port, directory or Unix socket on the same host. */
     public boolean isSameProgramAs(Endpoint other) {
         InetAddress host = address().getAddress();
         InetAddress otherHost = other.address().getAddress();
@@ -78,22 +87,22 @@ public final class Endpoint {
                 : address().getPort() == other.address().getPort();
     }
 
-    /** Share of the requests in proportion to the other endpoints; 0 if it takes no new clients. */
+    /** Returns the endpoint's relative share of the requests. An endpoint with weight 0 receives no new clients. */
     public int weight() {
         return weight;
     }
 
-    /** Version of the application there; empty if it has none. */
+    /** Returns the application version, or an empty string if there is none. */
     public String version() {
         return version;
     }
 
-    /** Whether it is another load balancer, one level down in a tree. */
+    /** Returns whether this endpoint is a child load balancer, one level down in a tree. */
     public boolean isChild() {
         return child != null;
     }
 
-    /** Number of endpoints that it stands for: 1, or those behind a child. */
+    /** Returns the number of endpoints behind a child load balancer, or 1 for an ordinary endpoint. */
     public int size() {
         return child == null ? 1 : child.endpoints();
     }
@@ -102,12 +111,15 @@ public final class Endpoint {
         return state;
     }
 
-    /** Whether nothing speaks against the endpoint. Balancers use the others only if there is no such endpoint. */
+    /** Returns whether the endpoint has no known problem. Balancers use unfit endpoints only as a last resort. */
     public boolean fit() {
         return state.health().fit();
     }
 
-    /** For the log: its address, or its member and its name if it is behind a tunnel, where the address is an invented one. */
+    /**
+     * Returns a label for log messages, normally the address. An endpoint behind a tunnel has a synthetic address, so
+     * its member and name are shown instead.
+     */
     public String shown() {
         return TunnelAddress.is(address().getAddress())
                 ? key.member()
@@ -119,7 +131,10 @@ public final class Endpoint {
                 : label(address());
     }
 
-    /** An address as users write it: {@code 10.0.0.3:8081}, {@code [fd00::3]:8081}, or the host name if it is not resolved. */
+    /**
+     * Formats an address for display, such as {@code 10.0.0.3:8081} or {@code [fd00::3]:8081}. An unresolved address is
+     * shown by host name.
+     */
     public static String label(InetSocketAddress address) {
         String host = address.getAddress() == null
                 ? address.getHostString()

@@ -3,22 +3,22 @@ package io.scrimplb.proxy.endpoint;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Load of the host of an endpoint, as its member reported it.
+ * The load of an endpoint's host, as reported by its member.
  *
- * @param cpu share of all its cores that is in use, 0 to 1
- * @param cores at least 1
- * @param memory share of its memory that is in use, 0 to 1
- * @param memoryBytes size of its memory, at least 1
- * @param reportedNanos when it was reported, as {@link System#nanoTime()}
+ * @param cpu the CPU utilization across all cores, from 0 to 1
+ * @param cores the number of cores, at least 1
+ * @param memory the memory utilization, from 0 to 1
+ * @param memoryBytes the total memory, at least 1
+ * @param reportedNanos the {@link System#nanoTime()} of the report
  */
 public record EndpointLoad(double cpu, int cores, double memory, long memoryBytes, long reportedNanos) {
-    /** Age at which a report is not used any more. Members repeat it every 25 s at least. */
+    /** Age at which a report expires. Members send a report at least every 25 seconds. */
     static final long LIFE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * Whether the report may still be used.
+     * Returns whether the report is recent enough to use.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public boolean isCurrent(long nowNanos) {
         return nowNanos - reportedNanos < LIFE_NANOS;

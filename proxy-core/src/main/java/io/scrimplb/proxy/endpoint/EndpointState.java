@@ -9,12 +9,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** What the proxy knows about an endpoint: its load, its health and its counters. Thread-safe. */
+/** The mutable state of an endpoint: its load, health and counters. Thread-safe. */
 public final class EndpointState {
-    /** Least time between two log lines about an endpoint. Without it, a fault that comes and goes would be logged at each attempt. */
+    /**
+     * Minimum interval between log messages about an endpoint, so that an intermittent fault is not logged on every
+     * attempt.
+     */
     static final long FAULT_QUIET_NANOS = 60_000_000_000L;
 
-    /** How long the connections to an endpoint are not reused after it last sent surplus bytes. */
+    /**
+     * When an endpoint sends extra bytes after the end of a response, connection reuse for that endpoint is disabled
+     * for this long.
+     */
     public static final Duration SURPLUS_MEMORY = Duration.ofHours(1);
 
     /** A connection whose first packet was lost takes longer than this (RFC 6298, 2.1). */
@@ -32,10 +38,13 @@ public final class EndpointState {
     private final AtomicInteger streams = new AtomicInteger();
     private final AtomicLong faultLoggedNanos = new AtomicLong(System.nanoTime() - FAULT_QUIET_NANOS);
 
-    /** The fault that was logged last; empty after a successful connect. */
+    /** The most recently logged fault. Cleared by a successful connection. */
     private volatile String fault = "";
 
-    /** When it last sent surplus bytes, as {@link System#nanoTime()}; 0 for never. */
+    /**
+     * The {@link System#nanoTime()} at which the endpoint last sent extra bytes beyond the end of a response, or 0 if
+     * it never did.
+     */
     private volatile long surplusNanos;
 
     private volatile boolean retired;
@@ -49,22 +58,20 @@ public final class EndpointState {
         return counters;
     }
 
-    /** Whether it is fit for requests. */
     public EndpointHealth health() {
         return health;
     }
 
-    /** Whether idle connections keep it from serving others. */
+    /** Returns the detector that notices when an idle connection blocks the endpoint from serving other connections. */
     public BlockedWorkerDetector blockedWorker() {
         return blockedWorker;
     }
 
-    /** How quickly it answers. */
     public ResponseTime responseTime() {
         return responseTime;
     }
 
-    /** The time in which it gets less than its share of the requests; null before and after. */
+    /** Returns the endpoint's slow-start period, or null if it is not in slow start. */
     public @Nullable SlowStart slowStart() {
         return slowStart;
     }
@@ -73,7 +80,10 @@ public final class EndpointState {
         slowStart = begun;
     }
 
-    /** The last load that its member reported; null if there was none. May be too old to use. */
+    /**
+     * Returns the load most recently reported by the member, or null if there is no report. The report may have
+     * expired.
+     */
     public @Nullable EndpointLoad load() {
         return load;
     }
@@ -86,24 +96,27 @@ public final class EndpointState {
         load = reported;
     }
 
-    /** What its requests in flight need; null unless {@link #countUse} was called. */
+    /** Returns the expected resource use of the requests in flight, or null unless {@link #countUse} was called. */
     public @Nullable ExpectedUse expectedUse() {
         return expectedUse;
     }
 
-    /** Begins to count what requests need. Only some policies ask for it, and there may be 100,000 endpoints. */
+    /**
+     * Enables tracking of expected resource use. It is off by default because few policies need it and there may be
+     * 100,000 endpoints.
+     */
     public synchronized void countUse() {
         if (expectedUse == null) {
             expectedUse = new ExpectedUse();
         }
     }
 
-    /** Current attempts on all event loops. */
+    /** Returns the number of attempts in flight across all event loops. */
     public int inFlight() {
         return inFlight.get();
     }
 
-    /** Returns the number of current attempts, this one included. */
+    /** Counts a new attempt and returns the updated number of attempts in flight. */
     public int attemptBegun() {
         return inFlight.incrementAndGet();
     }
@@ -112,26 +125,27 @@ public final class EndpointState {
         inFlight.decrementAndGet();
     }
 
-    /** Those of the current attempts that last, such as WebSockets. */
+    /** Returns how many attempts in flight are long-lived streams, such as WebSockets. */
     public int streams() {
         return streams.get();
     }
 
-    /** A current attempt has become a stream (1), or such a one is about to end (-1). */
+    /** Adjusts the stream count. Pass 1 when an attempt becomes a stream, and -1 just before the stream ends. */
     public void streams(int change) {
         streams.addAndGet(change);
         counters.streams(change);
     }
 
-    /** How long to wait for a connection before another endpoint is tried. */
+    /** Returns the estimator for how long to wait for a connection before trying another endpoint. */
     public ConnectAttemptDelay connectPatience() {
         return connectPatience;
     }
 
     /**
-     * A connection was made, its TLS handshake included. So the endpoint can be reached, and a fault that comes back is news.
+     * Records a successful connection, including any TLS handshake. This marks the endpoint as reachable and allows a
+     * recurring fault to be logged again.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public void connected(long nowNanos) {
         if (health.ejection().isUnreachable()) {
@@ -139,7 +153,8 @@ public final class EndpointState {
         }
         long slowNanos = health.ejection().slowNanos(nowNanos);
         if (health.ejection().connected(nowNanos) && slowNanos > 0 && slowNanos < LOST_PACKET_NANOS) {
-            // It is only far away. Another endpoint may always be quicker, so nobody else would learn that.
+            // Record the slow connect time. The delay is too short for packet loss, so the endpoint is just far away.
+            // Other code records only the winner of parallel connection attempts, and a distant endpoint may never win.
             connectPatience.connected(connectPatience.nanos() + slowNanos);
         }
         if (!fault.isEmpty()) {
@@ -148,9 +163,9 @@ public final class EndpointState {
     }
 
     /**
-     * Whether to log a fault that the user has to fix. Logs each new fault, once a minute at most.
+     * Returns whether a fault should be logged. Only new faults are logged, at most once a minute.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public boolean shouldLogFault(String newFault, long nowNanos) {
         long before = faultLoggedNanos.get();
@@ -164,27 +179,28 @@ public final class EndpointState {
     }
 
     /**
-     * Notes that the endpoint has sent surplus bytes: bytes after the end of its response to a request that it had received completely.
+     * Records that the endpoint sent extra bytes after the end of a response. This applies only if the endpoint had
+     * received the complete request.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public void recordSurplus(long nowNanos) {
         surplusNanos = nowNanos;
     }
 
     /**
-     * Returns whether the endpoint has sent surplus bytes within the last {@link #SURPLUS_MEMORY}. Its connections are
-     * then not shared between clients, because further surplus bytes might arrive so late that they look like the next
-     * response.
+     * Returns whether the endpoint has sent extra bytes beyond the end of a response within the last {@link
+     * #SURPLUS_MEMORY}. If so, its connections are not shared between clients, because extra bytes that arrive late
+     * could be mistaken for the response to the next client's request.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public boolean sendsSurplus(long nowNanos) {
         long last = surplusNanos;
         return last != 0 && nowNanos - last < SURPLUS_MEMORY.toNanos();
     }
 
-    /** Whether the endpoint did not accept HTTP/2 in the last TLS handshake that offered it. */
+    /** Returns whether the endpoint declined HTTP/2 in the last TLS handshake that offered it. */
     public boolean http1Only() {
         return http1Only;
     }

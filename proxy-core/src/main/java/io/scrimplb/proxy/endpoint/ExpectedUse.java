@@ -3,9 +3,9 @@ package io.scrimplb.proxy.endpoint;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * CPU and memory that the requests in flight at an endpoint are expected to need. Since the last report of its member, requests have
- * begun and ended; so the present load is the reported one and that difference. It is at least what the requests in flight need, since
- * those that wait in a queue of the application use nothing yet. Thread-safe.
+ * Estimates an endpoint's CPU and memory use between load reports. The estimate is the reported load, adjusted for the
+ * requests that have started and finished since. It never falls below the total cost of the requests in flight, because
+ * requests queued inside the application do not show up in a report. Thread-safe.
  */
 public final class ExpectedUse {
     private static final double MICROS = 1e6;
@@ -15,7 +15,7 @@ public final class ExpectedUse {
     private volatile long reportedMicroCores;
     private volatile long reportedBytes;
 
-    /** A request begins. Call {@link #end} with the same values. */
+    /** Adds the cost of a new request. Call {@link #end} with the same values when it finishes. */
     public void begin(double cores, long memoryBytes) {
         microCores.addAndGet((long) (cores * MICROS));
         bytes.addAndGet(memoryBytes);
@@ -26,17 +26,17 @@ public final class ExpectedUse {
         bytes.addAndGet(-memoryBytes);
     }
 
-    /** A report has arrived, which contains the requests that are in flight now. */
+    /** Records that a load report has arrived, which is assumed to cover the requests now in flight. */
     void reported() {
         reportedMicroCores = microCores.get();
         reportedBytes = bytes.get();
     }
 
     /**
-     * Part of the CPU that is in use.
+     * Returns the estimated CPU utilization.
      *
-     * @param reported part at the last report
-     * @param cores of the machine
+     * @param reported the utilization in the latest report
+     * @param cores the machine's number of cores
      */
     public double cpu(double reported, int cores) {
         long now = microCores.get();
@@ -44,10 +44,10 @@ public final class ExpectedUse {
     }
 
     /**
-     * Part of the memory that is in use.
+     * Returns the estimated memory utilization.
      *
-     * @param reported part at the last report
-     * @param size of the memory in bytes
+     * @param reported the utilization in the latest report
+     * @param size the total memory in bytes
      */
     public double memory(double reported, long size) {
         long now = bytes.get();

@@ -4,35 +4,49 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Moving average of the time to the first byte of a response, which rises faster than it sinks (after the peak EWMA of Finagle's
- * balancer {@code p2cPeakEwma}). So an endpoint that becomes slow is noticed after a few slow responses.
+ * A moving average of the time to first byte that rises faster than it falls, modelled on Finagle's {@code p2cPeakEwma}
+ * balancer. A slowdown is therefore detected within a few responses.
  *
- * <p>Without responses, the average sinks too. So a slow endpoint gets a request now and then, which shows whether it has recovered.
+ * <p>The average also decays while there are no responses, so a slow endpoint occasionally receives a request that
+ * shows whether it has recovered.
  *
- * <p>All event loops write it without a lock. If two do so at the same time, one response is forgotten, which does no harm.
+ * <p>All event loops update the average without locking. A race may lose a sample, which is harmless.
  */
 public final class ResponseTime {
-    /** Time in which the weight of a response sinks to half. */
+    /** Time after which a sample's weight has decayed by half. */
     static final long HALF_LIFE_NANOS = 5_000_000_000L;
 
     /**
-     * What a response counts that is slower than the average. With 1, as in Finagle, a single long request would keep others away from
-     * its endpoint for seconds: in the simulation, if 1 % of the requests are long, the 99th percentile is then a fifth higher.
+     * The weight in the moving average of a slower-than-average response. Finagle uses 1, but then a single slow
+     * request diverts traffic from its endpoint for seconds. In a simulation with 1% slow requests, a weight of 1
+     * raised the 99th percentile latency by 20%.
      */
     private static final double RISE = 0.3;
 
-    /** Time in which one usual response is enough. Else the processors would pass this object around for every request. */
+    /**
+     * Minimum interval between recorded samples of typical duration. This avoids cache-line contention on every
+     * request.
+     */
     private static final long SAMPLE_NANOS = 1_000_000;
 
-    /** Least that a quicker response counts. So one slow response is soon forgotten, however quickly the next ones come. */
+    /**
+     * A faster-than-average sample gets at least this weight. The average therefore recovers quickly from a single slow
+     * response, even at high request rates.
+     */
     private static final double FALL = 0.2;
 
-    /** A recent time is kept in a byte, as the square root of so many ns. That covers 4 s, in steps of 2 ms at 16 ms. */
+    /**
+     * The time unit for recent samples. To fit in one byte, a duration is divided by this unit and stored as its square
+     * root. One byte covers up to 4 s. For durations near 16 ms, the resolution is 2 ms.
+     */
     private static final long UNIT_NANOS = 62_500;
 
     private static final int MAX_ROOT = 0xff;
 
-    /** Fewer responses say nothing: the first ones of an application are often slow. */
+    /**
+     * Minimum number of samples before an endpoint can be judged slow, because an application's first responses are
+     * often slower than usual.
+     */
     private static final int LEAST_RESPONSES = 4;
 
     private static final VarHandle RECENT;
@@ -49,9 +63,9 @@ public final class ResponseTime {
         }
     }
 
-    // Only accessed by the handles, so that no thread sees half a value.
+    // These fields are accessed only through VarHandles, to prevent torn reads.
 
-    /** At the time of the last response; 0 before the first. */
+    /** The average as of the latest response, or 0 if there has been none. */
     @SuppressWarnings("unused")
     private long averageNanos;
 
@@ -59,11 +73,14 @@ public final class ResponseTime {
     @SuppressWarnings("unused")
     private long seenNanos;
 
-    /** The last eight response times. 0 stands for none. */
+    /** The last eight response times, one per byte. A zero byte means no sample. */
     @SuppressWarnings("unused")
     private long recent;
 
-    /** Part of the last eight responses that took longer than this, 0 to 1. Their times sink like the average. 0 before the fourth. */
+    /**
+     * Returns the fraction of the last eight responses that took longer than {@code nanos}, or 0 if there are fewer
+     * than four samples. The samples decay in the same way as the average.
+     */
     public double shareAbove(double nanos, long nowNanos) {
         double unit = weight(nowNanos) * UNIT_NANOS;
         int all = 0;
@@ -76,18 +93,19 @@ public final class ResponseTime {
         return all < LEAST_RESPONSES ? 0 : (double) above / all;
     }
 
-    /** The average in ns, at least 1; 0 before the first response. */
+    /** Returns the average in nanoseconds (at least 1), or 0 if there has been no response. */
     public long nanos(long nowNanos) {
         long average = (long) AVERAGE.getOpaque(this);
         return average == 0 ? 0 : Math.max(1, (long) (average * weight(nowNanos)));
     }
 
     /**
-     * Adds a response.
+     * Records a response time. A failed request can only raise the average, so that quick errors do not make an
+     * endpoint look fast.
      *
-     * @param nanos its time to the first byte, or how long somebody waited for it in vain
-     * @param failed whether it was an error. Errors often come quickly; they must not make an endpoint look good
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nanos the time to first byte, or the time spent waiting if no response arrived
+     * @param failed whether the request failed
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public void observe(long nanos, boolean failed, long nowNanos) {
         long average = (long) AVERAGE.getOpaque(this);
@@ -103,7 +121,10 @@ public final class ResponseTime {
         RECENT.setOpaque(this, ((long) RECENT.getOpaque(this) << Byte.SIZE) | root);
     }
 
-    /** What the average still counts: 1/2 after a half-life, 1/4 after two, and on a straight line between them, without exp(). */
+    /**
+     * Returns the decay factor of the average: 1/2 after one half-life, 1/4 after two, and so on. Values in between are
+     * interpolated linearly to avoid calling exp().
+     */
     private double weight(long nowNanos) {
         long age = Math.max(0, nowNanos - (long) SEEN.getOpaque(this));
         long halves = Math.min(62, age / HALF_LIFE_NANOS);

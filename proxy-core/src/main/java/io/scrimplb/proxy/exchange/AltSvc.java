@@ -7,9 +7,9 @@ import io.scrimplb.proxy.http.RequestHead;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells clients that they can use HTTP/3 (RFC 7838; RFC 9114, 3.1.1). It names the port that the client has asked for, since a container
- * or a router may have changed that on the way to the listener. It replaces the application's field, which means the application's ports.
- * Not thread-safe.
+ * Builds the {@code Alt-Svc} header that advertises HTTP/3 (RFC 7838; RFC 9114, 3.1.1). The header names the port that
+ * the client requested, because a container or router may have remapped the listener's port. Any {@code Alt-Svc} header
+ * from the application is replaced, because it refers to the application's own ports. Not thread-safe.
  */
 final class AltSvc {
     private static final int HTTPS_PORT = HostSyntax.defaultPort(true);

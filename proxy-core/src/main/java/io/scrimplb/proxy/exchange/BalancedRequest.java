@@ -12,10 +12,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What balancing policies may learn of an HTTP request. Looks at the head only when asked.
+ * The view of an HTTP request for balancing policies. Values are read from the request head on demand.
  *
- * @param peer sender of the request
- * @param trusted proxies whose {@code X-Forwarded-For} is believed; none if the peer is not one of them
+ * @param peer the direct sender of the request
+ * @param trusted the proxies whose {@code X-Forwarded-For} is trusted; empty if the peer is not a trusted proxy
  */
 record BalancedRequest(RequestHead head, InetAddress peer, TrustedNetworks trusted) implements RequestView {
 
@@ -46,7 +46,7 @@ record BalancedRequest(RequestHead head, InetAddress peer, TrustedNetworks trust
         return head.text(head.pathStart, head.pathEnd);
     }
 
-    /** The first line with this name, which is in lower case; -1 if there is none. */
+    /** Returns the index of the first header with the given lower-case name, or -1 if there is none. */
     private int find(String lowerName) {
         HeaderLines lines = head.lines;
         for (int i = 0; i < lines.count; i++) {

@@ -6,13 +6,15 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections to endpoints that serve only one client's connection, because the client may be logged in on them (see {@link
- * io.scrimplb.proxy.http.RequestHead#connectionLogin}). They never return to a pool, and close with the client's connection.
+ * Holds endpoint connections that are reserved for one client connection because the client may have authenticated on
+ * them (see {@link io.scrimplb.proxy.http.RequestHead#connectionLogin}). They are never pooled, and are closed together
+ * with the client connection.
  */
 public final class BoundConnections {
     /**
-     * Limit for one client's connection: one for each application that the client is logged in to. One more closes the oldest, so
-     * that a client cannot hold many connections to applications with one of its own.
+     * Maximum number of bound connections per client connection. A client needs one per application that it is logged
+     * in to. Beyond the limit, the oldest is closed, so that one client connection cannot tie up many endpoint
+     * connections.
      */
     static final int MAX = 4;
 
@@ -36,7 +38,7 @@ public final class BoundConnections {
         idle.addLast(connection);
     }
 
-    /** Removes the connection to an endpoint; null if there is none that can be used. */
+    /** Removes and returns the connection to an endpoint, or returns null if there is no usable connection. */
     @Nullable
     Connection take(EndpointState endpoint) {
         for (Connection connection : idle) {
@@ -52,7 +54,7 @@ public final class BoundConnections {
         return null;
     }
 
-    /** Closes connections to endpoints that are held, or no longer in the spec. */
+    /** Closes connections to endpoints that have been suspended by their member or removed from the spec. */
     public void closeRetired() {
         idle.removeIf(connection -> {
             boolean retired = connection.endpoint().retired()
@@ -64,7 +66,7 @@ public final class BoundConnections {
         });
     }
 
-    /** Bytes of heap that the connections take at most. */
+    /** Returns an upper bound on the heap used by the connections. */
     public int heapBytes() {
         return idle.size() * (Footprint.SOCKET + Footprint.TLS);
     }

@@ -9,18 +9,21 @@ import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.RequestHead;
 
 /**
- * Detects requests that go round in circles, because an application sends them back to the load balancer. Each load balancer adds
- * its name to the header {@code CDN-Loop} (RFC 8586) and counts how often the name is already there. A client that writes the names
- * itself only gets its own request refused.
+ * Detects forwarding loops, in which an application sends a request back to the load balancer. Each load balancer
+ * appends its name to the {@code CDN-Loop} header (RFC 8586) and counts the existing occurrences. A client that forges
+ * the header only gets its own request rejected.
  */
 final class CdnLoop {
     /**
-     * How often a request may have entered a load balancer as a client's. An application may call another one through the same load
-     * balancer and copy the headers of the request that it answers.
+     * Maximum number of times that a request may enter a load balancer as a client request. Several passes are allowed
+     * because an application may call another application through the load balancer and copy the incoming headers.
      */
     static final int MAX_PASSES = 10;
 
-    /** How often a parent in a tree may have passed it to a child. Has its own name, so that a tree of any depth is one pass. */
+    /**
+     * Maximum number of times that a request may be forwarded from a parent load balancer to a child. These hops have
+     * their own name in the {@code CDN-Loop} header and do not count towards {@code MAX_PASSES}.
+     */
     static final int MAX_CHILD_PASSES = 64;
 
     private static final String CHILD_NAME = "scrimp-child";
@@ -48,12 +51,15 @@ final class CdnLoop {
         return fromParent ? childPasses >= MAX_CHILD_PASSES : passes >= MAX_PASSES;
     }
 
-    /** A header line with which the next load balancer refuses a request. */
+    /** Returns a header line that makes the next load balancer reject the request as a loop. */
     static String usedUp() {
         return "CDN-Loop: " + (NAME + ", ").repeat(MAX_PASSES - 1) + NAME + "\r\n";
     }
 
-    /** Writes the old names and this one in a single line, since many programs keep only one of several lines. */
+    /**
+     * Writes the {@code CDN-Loop} header with this load balancer's name appended. All entries go on one line, because
+     * many programs keep only one line of a repeated header.
+     */
     static void write(RequestHead head, boolean fromParent, HeadBuffer out) {
         out.put(FIELD);
         if (head.passedOthers) {

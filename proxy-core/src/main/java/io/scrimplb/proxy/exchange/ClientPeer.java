@@ -11,13 +11,13 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client at the other end of a connection, as applications and logs learn of it.
+ * The client of a connection, as reported to applications and in logs.
  *
  * @param addresses both ends of the connection, for the PROXY header
  * @param inet the client's address
  * @param address the client's address as text
  * @param local the address and port that the client connected to
- * @param tls null in clear text
+ * @param tls the TLS session, or null for a plaintext connection
  */
 public record ClientPeer(
         ClientAddresses addresses,
@@ -36,20 +36,23 @@ public record ClientPeer(
     }
 
     /**
-     * Whether to believe the forwarding headers of its requests. If a PROXY header named the client, the client must be trusted, not
-     * the peer that sent the header.
+     * Returns whether this client's forwarding headers are trusted. If the connection began with a PROXY header, this
+     * checks the client address in that header instead of the sender's address.
      */
     boolean trusted(TrustedNetworks networks) {
         return !addresses.anonymous() && networks.contains(inet);
     }
 
-    /** The address and port that the client connected to, in the form of a {@code Host} header. */
+    /** Returns the address and port that the client connected to, formatted as a {@code Host} value. */
     public byte[] localAuthority() {
         String host = literal(local.getAddress());
         return ((host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + local.getPort()).getBytes(US_ASCII);
     }
 
-    /** A connection that was just reset no longer has addresses. Nobody reads the replacement. */
+    /**
+     * Returns {@code known}, or a dummy address if it is null. A connection that was just reset has no address, but it
+     * serves no requests either, so any value will do.
+     */
     private static InetSocketAddress address(@Nullable InetSocketAddress known) {
         return known != null ? known : new InetSocketAddress(0);
     }

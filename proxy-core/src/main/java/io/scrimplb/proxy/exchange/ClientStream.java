@@ -14,8 +14,8 @@ import io.scrimplb.proxy.transport.Sweepable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's side of an exchange: an HTTP/1.1 connection or a stream of HTTP/2 or HTTP/3, which brings the request and takes the response.
- * Written bytes may wait until {@link #flush}. All on the exchange's event loop.
+ * The client side of an exchange: an HTTP/1.1 connection, or an HTTP/2 or HTTP/3 stream. Writes may be buffered until
+ * {@link #flush}. All methods run on the exchange's event loop.
  */
 public interface ClientStream {
     ListenerHandle listener();
@@ -27,47 +27,52 @@ public interface ClientStream {
 
     ByteBufAllocator alloc();
 
-    /** Whether the client takes more. If not, the endpoint's response is not read. */
+    /** Returns whether the client can accept more data. While it cannot, reading from the endpoint is paused. */
     boolean isWritable();
 
-    /** A number that changes when waiting bytes were sent to the client. Its value has no meaning. */
+    /** Returns an opaque value that changes whenever buffered bytes are sent to the client. */
     long pendingMark();
 
-    /** The exchange takes more of the request's body. Calls {@link Exchange#forwardBody} with the bytes that wait. */
+    /**
+     * Signals that the exchange can accept more of the request body. The stream passes any buffered bytes to {@link
+     * Exchange#forwardBody}.
+     */
     void advance();
 
-    /** Connections to endpoints that serve only this client's connection; null if there are none. */
+    /** Returns the endpoint connections reserved for this client connection, or null if there are none. */
     default @Nullable BoundConnections bound() {
         return null;
     }
 
     /**
-     * Keeps a connection to an endpoint for this client. HTTP/2 closes it, since a proxy may send the requests of several people on
-     * one connection.
+     * Reserves an endpoint connection for this client, which may have authenticated on it.
+     *
+     * <p>For an HTTP/2 client, the endpoint connection is closed instead. Such a client may be a proxy for several
+     * users, who must not share the authentication.
      */
     default void bind(BoundConnections.Connection connection) {
         connection.close();
     }
 
-    /** The pacer for the next request; null if the client's requests always start at once. */
+    /** Returns the pacer for the next request, or null if this client's requests always start immediately. */
     default @Nullable RequestPacer pacer() {
         return null;
     }
 
-    /** Asks the client to send further requests on another connection, if this one carries several at a time. */
+    /** Asks the client of a multiplexed connection to send further requests on a new connection. */
     default void refuseNewStreams() {}
 
-    /** The connection, if the bytes of a body go into it as they are; else null. */
+    /** Returns the client channel if body bytes are written to it unmodified, otherwise null. */
     default @Nullable Channel plainChannel() {
         return null;
     }
 
-    /** Whether the client should get an endpoint's RST_STREAM as it is, by {@link #reset}. */
+    /** Returns whether an endpoint's RST_STREAM should be passed on to the client through {@link #reset}. */
     default boolean takesReset() {
         return false;
     }
 
-    /** Breaks the response off, with an error code if the protocol has them. The exchange has ended. */
+    /** Aborts the response, with an error code if the protocol supports one. Called after the exchange has ended. */
     default void reset(Http2Error code) {
         cut(false);
     }
@@ -78,21 +83,24 @@ public interface ClientStream {
     /**
      * Sends the head of the final response.
      *
-     * @param body is set up to read the endpoint's body and to convert it to what this client understands
+     * @param body configured by this method to convert the endpoint's body to the client's framing
      * @param mayPersist whether the exchange allows another request on the connection
      */
     void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist);
 
-    /** Whether the client would take a 2xx response for a successful upgrade, so that only {@link #upgraded} may report success. */
+    /**
+     * Returns whether the client would mistake any 2xx response for a successful upgrade. If so, only {@link #upgraded}
+     * may report success.
+     */
     default boolean mustUpgrade() {
         return false;
     }
 
     /**
-     * Sends a part of the body, as {@link #responseHead} has set it up.
+     * Sends part of the body, in the framing chosen by {@link #responseHead}.
      *
-     * @param part is released by this stream
-     * @param last whether the response ends with it, trailer included
+     * @param part the data, which this stream releases
+     * @param last whether this part completes the response, including any trailers
      */
     void responseBody(ByteBuf part, boolean last);
 
@@ -104,56 +112,59 @@ public interface ClientStream {
     void responseEnd(byte[] trailers);
 
     /**
-     * Sends a response of the proxy itself.
+     * Sends a response generated by the proxy.
      *
-     * @param mayPersist as for {@link #responseHead}
+     * @param mayPersist see {@link #responseHead}
      */
     void reply(LocalReply reply, RequestFacts facts, boolean mayPersist);
 
     void flush();
 
     /**
-     * The endpoint switched to another protocol. Both connections now belong to the upgraded connection.
+     * Called when the endpoint has switched protocols. The upgraded session takes ownership of both connections.
      *
-     * @param afterHead bytes after the endpoint's 101 response; the caller releases them
-     * @param idleNanos how long the upgraded connection may be idle
+     * @param afterHead the bytes following the endpoint's 101 response, which the caller releases
+     * @param idleNanos the idle timeout of the upgraded connection
      */
     void upgraded(
             ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos);
 
-    /** The exchange has ended and must not be called any more. */
+    /** Drops the reference to an exchange that has ended and must no longer be called. */
     void forgetExchange();
 
     /**
-     * The response is complete.
+     * Called when the response is complete.
      *
      * @param requestRead whether the whole request has been read
      */
     void exchangeEnded(boolean requestRead);
 
     /**
-     * Breaks off a response so that the client notices that it is incomplete.
+     * Aborts the response in a way that shows the client that it is incomplete.
      *
      * @param clientStalls whether the client has stopped reading
      */
     void cut(boolean clientStalls);
 
-    /** Bytes received for the current request and earlier ones. */
+    /** Returns the total bytes received for the current and all previous requests. */
     long bytesIn();
 
-    /** {@link #bytesIn} at the start of the current request. It is 0 if the stream carries only one request. */
+    /**
+     * Returns the value of {@link #bytesIn} at the start of the current request, or 0 if the stream carries only one
+     * request.
+     */
     default long bytesInBeforeHead() {
         return 0;
     }
 
     long bytesOut();
 
-    /** The part of {@link #bytesOut} that does not wait for the client any more. */
+    /** Returns the part of {@link #bytesOut} that has left the write buffer. */
     long bytesTaken();
 
     /** Counts bytes received through an upgraded connection. Only HTTP/1.1 needs this, because its upgrades bypass the stream. */
     default void countIn(int bytes) {}
 
-    /** Counts bytes sent through an upgraded connection, or past this stream into its {@link #plainChannel}. */
+    /** Counts bytes sent through an upgraded connection or written directly to the {@link #plainChannel}. */
     default void countOut(int bytes) {}
 }

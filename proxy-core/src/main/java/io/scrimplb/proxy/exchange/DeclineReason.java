@@ -7,16 +7,16 @@ import io.scrimplb.proxy.http.ResponseHead;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a child in a tree of load balancers gives a request back to its parent, which may know another way. The child says so in a
- * header of its error response. It removes that header from the responses of applications, so none of them can make a parent
- * repeat a request.
+ * The reason why a child load balancer declines a request. The child sends the reason in a header of its error
+ * response, so that the parent can retry the request elsewhere. The child removes that header from application
+ * responses, so an application cannot trigger a retry.
  */
 enum DeclineReason {
-    /** No endpoint got the request, and the child expects to have one soon. */
+    /** No endpoint received the request, but the child expects an endpoint to be available soon. */
     FOR_NOW("for-now"),
     /** No endpoint got the request. */
     UNTOUCHED("untouched"),
-    /** One endpoint got the request and did not answer, and the child has tried no other. */
+    /** One endpoint received the request but did not respond. The child load balancer has not retried the request. */
     UNANSWERED("unanswered");
 
     static final String FIELD = "scrimp-declined";
@@ -30,12 +30,12 @@ enum DeclineReason {
         this.value = value;
     }
 
-    /** The same reply with this reason. */
+    /** Returns a copy of the reply with a header that carries this reason. */
     LocalReply mark(LocalReply reply) {
         return reply.withHeader(FIELD, value);
     }
 
-    /** The reason in a child's response; null if there is none. */
+    /** Returns the reason given in a child's response, or null if there is none. */
     static @Nullable DeclineReason of(ResponseHead head) {
         for (int i = 0; head.status >= 400 && i < head.lines.count; i++) {
             if (Ascii.equals(head.bytes, head.lines.nameStart[i], head.lines.nameEnd[i], FIELD)) {
@@ -49,7 +49,7 @@ enum DeclineReason {
         return null;
     }
 
-    /** What the client gets if no other endpoint takes the request. */
+    /** Returns the reply to send to the client if no other endpoint accepts the request. */
     LocalReply reply(int status) {
         if (this == UNANSWERED) {
             return LocalReply.UPSTREAM_RESET;

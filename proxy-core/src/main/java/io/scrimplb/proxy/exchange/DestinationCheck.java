@@ -29,37 +29,48 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies protection to the place where a request ends up, after it has passed the filters of its route. That destination differs from the
- * requested path after a rewrite, and if an index file or a fallback answers. It is protected by the filters of the route, and by those of
- * a sibling: the application that has the route for the destination, if it leads to the same program. As with a condition, a sibling's
- * protection also covers its paths in another case, and their {@linkplain RequestPath#aliases aliases}.
+ * Applies access control to the path that is actually served, called the destination. It differs from the requested
+ * path after a rewrite, or when an index or fallback file (a "substitute") is served. To learn the destination, the
+ * proxy may have to ask the file server or child load balancer.
  *
- * <p>A child in a tree is asked for the results of its rewrites, just as a file server is asked for its index files.
+ * <p>The check runs after the route's filters. The request must then also pass that route's filters for the
+ * destination.
  *
- * <p>One for each such request; used on its event loop.
+ * <p>Two applications whose endpoints lead to the same program are "siblings". If the destination matches a sibling's
+ * route, the request must pass the sibling's access filters too. This match ignores case and includes the {@linkplain
+ * RequestPath#aliases aliases} of the path.
+ *
+ * <p>Each instance handles one request and is confined to its event loop.
  */
 final class DestinationCheck {
-    /** The status of an answer to {@link LocalContent#QUESTION}. */
+    /** The status code of a response to {@link LocalContent#QUESTION}. */
     static final int ANSWER_STATUS = 204;
 
-    /** Paths in such an answer that are checked, and so may be used: one for each of the 16 levels below, and a file. */
+    /**
+     * Maximum number of paths in the answer to a {@link FileQuestion}. A tree of load balancers can contribute one path
+     * per level, for up to 16 levels. One more path names the file.
+     */
     private static final int MAX_ANSWERED_PATHS = 17;
 
     private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * Maximum number of segments in a {@linkplain #sitePrefixes site prefix}. Each prefix costs one route lookup per
-     * reading of a destination.
+     * Maximum number of path segments in a prefix returned by {@link #sitePrefixes}. Each prefix costs several route
+     * lookups, so the limit keeps deeply nested paths cheap.
      */
     private static final int MAX_PREFIX_SEGMENTS = 8;
 
     /**
-     * Number of index files and fallbacks for which the filters are evaluated in advance, in order to save a {@link FileQuestion}. With
-     * more, the endpoint is always asked, because a tenant can announce thousands.
+     * Maximum number of index and fallback file names that are checked against the access filters in advance. If an
+     * application has more, the proxy asks the endpoint which file it will serve and checks only the answer (see {@link
+     * FileQuestion}). Without the limit, a tenant could make every request expensive by announcing thousands of names.
      */
     private static final int MAX_PREDICTED_SUBSTITUTES = 4;
 
-    /** Length in bytes of the longest directory for whose index files the filters are evaluated in advance. */
+    /**
+     * If a directory path has at most this many bytes, the proxy checks in advance whether filters protect its index
+     * files. For a longer path, the proxy asks the endpoint which file it will serve.
+     */
     private static final int MAX_PREDICTED_DIRECTORY_BYTES = 512;
 
     private static final HeaderEdit NO_SUBSTITUTE =
@@ -69,18 +80,20 @@ final class DestinationCheck {
     private final RouteTable routes;
     private final Supplier<Snapshot> latestSnapshot;
 
-    /** The path that the application gets, percent-encoded. */
+    /** The percent-encoded path that is sent to the application. */
     private final String forwarded;
 
-    /** The host that a rewrite gives the application; null for the client's. */
+    /** The host set by a rewrite, or null if the client's host is used. */
     private final @Nullable String rewrittenHost;
 
-    /** The filters that the request has to pass, each once. */
+    /** The filters that the request must pass, without duplicates. */
     private final List<RequestFilter> filters = new ArrayList<>();
 
     private int passed;
 
-    /** The applications of the latest snapshot while the answer to a {@link FileQuestion} is checked; else empty. */
+    /**
+     * The upstreams of the latest snapshot. Empty except while the response to a {@link FileQuestion} is being checked.
+     */
     private Map<String, Upstream> latest = Map.of();
 
     private DestinationCheck(
@@ -98,7 +111,8 @@ final class DestinationCheck {
         add(protectionOf(path, request));
         List<String> substitutes = route.upstream().substitutes();
         if (route.upstream().hasUnknownSubstitutes()) {
-            // The substitutes cannot be predicted, so the endpoint may use only those that it names when it is asked.
+            // The proxy cannot predict which path this endpoint will actually serve. If the host has any protected
+            // paths, ask the endpoint first, so that access to the actual path can be checked.
             if (hostHasProtection(request.head())) {
                 filters.add(new FileQuestion());
             }
@@ -108,7 +122,10 @@ final class DestinationCheck {
         }
     }
 
-    /** The reply of a child to a request that would end up at a path which its parent has not checked. Another child may serve it. */
+    /**
+     * Returns the reply with which a child load balancer declines a request whose final path has not passed the
+     * parent's access check. The parent may then try another child.
+     */
     static LocalReply notCheckedByParent() {
         return DeclineReason.UNTOUCHED.mark(LocalReply.NO_ENDPOINT);
     }
@@ -122,7 +139,10 @@ final class DestinationCheck {
                                 : other.filters().decidesAccess()));
     }
 
-    /** Returns null, and allocates nothing, if the request cannot reach a protected destination by another path. */
+    /**
+     * Creates the check for a request. Returns null without allocating if the request cannot reach a protected
+     * destination indirectly.
+     */
     static @Nullable DestinationCheck of(
             Route route,
             RouteTable routes,
@@ -150,13 +170,13 @@ final class DestinationCheck {
                 target == null ? null : target.host());
     }
 
-    /** The next filter that the request has to pass; null if it may be forwarded. */
+    /** Returns the next filter that the request must pass, or null if it may be forwarded. */
     @Nullable
     RequestFilter next() {
         return passed < filters.size() ? filters.get(passed++) : null;
     }
 
-    /** Returns the number of heap bytes held by this check that depend on the size of the request. */
+    /** Returns this check's heap usage in bytes, counting only the part that grows with the request. */
     int keptBytes() {
         return forwarded.length();
     }
@@ -165,7 +185,9 @@ final class DestinationCheck {
         protection.stream().filter(filter -> !filters.contains(filter)).forEach(filters::add);
     }
 
-    /** The filters that protect a destination, except those that the request has passed on its route. */
+    /**
+     * Returns the filters that protect a destination, except filters that the request has already passed on its route.
+     */
     private List<RequestFilter> protectionOf(RequestPath destination, ParsedRequest request) {
         List<RequestFilter> found = new ArrayList<>();
         FilterChain own = upstreamOf(route).filters();
@@ -188,7 +210,9 @@ final class DestinationCheck {
         Set<FilterChain> protecting = new LinkedHashSet<>(siblings);
         for (RequestPath.Alias alias : destination.aliases(reach)) {
             List<FilterChain> ofAlias = siblings(head, alias.path());
-            // A route for /index.php/public is an intended exception from the protection of the directory above it.
+            // Also apply the filters of each alias, which is another path to the same resource. Leave out filters that
+            // cover the alias's whole directory, because a path such as /index.php/public may have been given its own
+            // route to exempt it from them.
             if (!ofAlias.isEmpty()) {
                 ofAlias.removeAll(siblings(head, alias.directory()));
                 protecting.addAll(ofAlias);
@@ -199,9 +223,11 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the filter chains of the siblings that have a route for {@code path}, which is a path as the program sees
-     * it. The whole site may be published under a prefix that a rewrite removes, so the path is also looked up under
-     * each {@linkplain #sitePrefixes site prefix}.
+     * Returns the filter chains that sibling applications apply to {@code path}. A sibling is another application that
+     * leads to the same program.
+     *
+     * <p>The path is given as the program sees it, so a rewrite may have removed a prefix from it. The lookup is
+     * therefore repeated with each {@linkplain #sitePrefixes possible prefix}.
      */
     private List<FilterChain> siblings(RequestHead head, String path) {
         List<FilterChain> siblings = new ArrayList<>(0);
@@ -220,8 +246,9 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the prefixes under which the whole site may be published: the empty prefix, and each parent directory of
-     * the requested path that is no longer than the longest prefix of a rewrite on this host.
+     * Returns the prefixes that a rewrite may have stripped from the requested path. For {@code /shop/cart/item}, these
+     * are the empty string, {@code /shop} and {@code /shop/cart}. Prefixes longer than any that this host rewrites are
+     * left out.
      */
     private List<String> sitePrefixes(RequestHead head) {
         int longest = routes.rewriteReach(head);
@@ -236,11 +263,13 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns whether another route belongs to a different application that leads to the same program. This cannot be
-     * determined while either application has no endpoint. The other application is then assumed to be a sibling if
-     * this application serves the root of the site.
+     * Returns whether {@code other} belongs to a sibling of the request's application. Siblings are different
+     * applications whose endpoints lead to the same program.
      *
-     * @param ofSite the route for the root of the site in which {@code other} was found
+     * <p>The endpoints cannot be compared if either application has none. The two then count as siblings if the
+     * request's application serves the root of the site.
+     *
+     * @param ofSite the root route of the site that contains {@code other}
      */
     private boolean isSibling(Route other, @Nullable Route ofSite) {
         if (isOwn(other)) {
@@ -253,7 +282,10 @@ final class DestinationCheck {
                 : ofOther.sharesProgramWith(own);
     }
 
-    /** The application of a route. If it had no endpoint when the request began, it may have returned while the request waited. */
+    /**
+     * Returns a route's upstream. If it had no endpoints when the request started, its latest state is used, because
+     * endpoints may have appeared while the request waited.
+     */
     private Upstream upstreamOf(Route of) {
         Upstream upstream = of.upstream();
         return upstream.endpoints().isEmpty() ? latest.getOrDefault(upstream.name(), upstream) : upstream;
@@ -273,7 +305,9 @@ final class DestinationCheck {
             }
             if (path.text().length() > MAX_PREDICTED_DIRECTORY_BYTES
                     || path.anyReading(directory.length(), reading -> !reading.equals(directory))) {
-                // Checking a crafted path again for each index file would multiply the work.
+                // Checking a long or ambiguous path once per index file is expensive, which an attacker could exploit.
+                // Assume instead that the file is protected. The proxy then asks the endpoint which file it would
+                // serve.
                 return true;
             }
             file = directory + file;
@@ -282,9 +316,12 @@ final class DestinationCheck {
     }
 
     /**
-     * Asks the endpoint which substitutes would answer, because only a file server sees its disk, and only a child knows its filters. The
-     * request then names these substitutes, and the endpoint uses no others, even if it has changed or another endpoint gets the request.
-     * If the application has no endpoint, the question waits for one.
+     * Asks the endpoint which paths it would actually serve for a request, so that access to those paths can be
+     * checked. The proxy has to ask because it cannot see a file server's disk or a child load balancer's rewrites. If
+     * the application has no endpoint, the query waits for one.
+     *
+     * <p>The real request then lists the checked paths in a header, and the endpoint may not substitute any other path.
+     * This keeps the check valid even if the files change in between or another endpoint gets the request.
      */
     private final class FileQuestion implements RequestFilter {
         @Override
@@ -297,7 +334,8 @@ final class DestinationCheck {
             ParsedRequest request = ParsedRequest.of(filtered);
             RequestHead head = request.head();
             Upstream upstream = route.upstream();
-            // A child does not let a request without a body wait, but gives it back to its parent.
+            // Wait if the application has no endpoint yet. As an exception, a bodyless request from a parent load
+            // balancer is handed back to that parent.
             boolean waits = upstream.endpoints().isEmpty() && (!request.fromParent() || head.hasBody());
             if (request.hasResponder() || (!upstream.mayChangePath() && !waits)) {
                 request.editRequest(NO_SUBSTITUTE);
@@ -316,7 +354,10 @@ final class DestinationCheck {
             return null;
         }
 
-        /** The headers that the endpoint would get, because a rewrite may depend on them. */
+        /**
+         * Returns the headers for the query that asks the endpoint which path it would serve. They mirror the real
+         * request's headers, because a rewrite may depend on them.
+         */
         private List<HttpHeader> headers(ParsedRequest request) {
             RequestHead head = request.head();
             List<HttpHeader> sent =
@@ -335,7 +376,8 @@ final class DestinationCheck {
 
         private @Nullable LocalReply allow(LocalReply answer, ParsedRequest request) {
             if (answer.cause() == ErrorCause.NO_ENDPOINT) {
-                // The question has already waited for as long as the request may.
+                // Fail the request. The preliminary query for the file path found no endpoint and has already used up
+                // the time that the request may wait.
                 return request.fromParent() ? DeclineReason.UNTOUCHED.mark(answer) : answer;
             }
             List<String> paths = answer.headers().stream()
@@ -353,7 +395,8 @@ final class DestinationCheck {
                             : HeaderEdit.set(LocalContent.FILE_HEADER, String.join(" ", paths)));
             latest = latestSnapshot.get().upstreams();
             if (route.upstream().endpoints().isEmpty()) {
-                // Only now is it known which applications are siblings.
+                // Add the access filters of other applications that lead to the same program. They are found by
+                // comparing endpoints, and this application had none when the request arrived.
                 add(protectionOf(RequestPath.of(forwarded), request));
             }
             paths.forEach(path -> add(protectionOf(RequestPath.of(path), request)));

@@ -38,8 +38,8 @@ public final class EndpointSearch {
     private static final Logger log = LoggerFactory.getLogger(EndpointSearch.class);
 
     /**
-     * Idle time after which a connection is not used for a request that cannot be repeated, because the endpoint may be closing the
-     * connection at this moment. Less than the shortest idle timeout in common use (5 s).
+     * A non-retryable request only reuses a connection that has been idle for at most this long. After a longer time,
+     * the endpoint may be about to close the connection. The value is below the shortest common idle timeout (5 s).
      */
     private static final long FRESH_NANOS = 2_000_000_000L;
 
@@ -58,14 +58,14 @@ public final class EndpointSearch {
     /** Whether the request told the endpoint to close the connection afterwards. */
     private boolean askedToClose;
 
-    /** Whether the request must not take an idle connection. */
+    /** Whether the request requires a new connection instead of a pooled connection. */
     private boolean needsNew;
 
     private boolean expectsPooling;
     private boolean headAsksToClose;
     private boolean hasBody;
 
-    /** Whether the request was already repeated on a new connection to the same endpoint. */
+    /** Whether the request has already been retried on a new connection to the same endpoint. */
     private boolean reconnected;
 
     /** The connections that are being opened. */
@@ -80,7 +80,7 @@ public final class EndpointSearch {
         this.treeRetry = new TreeRetryPolicy(attempt, request);
     }
 
-    /** Sets the endpoints to choose from. */
+    /** Prepares to search among the endpoints of an upstream. */
     void begin(Upstream among, Duration timeout, ClientPeer from, ListenerHandle listener, boolean hasBody) {
         treeRetry.begin(listener.forParents(), hasBody);
         this.hasBody = hasBody;
@@ -94,17 +94,20 @@ public final class EndpointSearch {
         ports.forget();
     }
 
-    /** The current attempt, and the count of earlier ones. */
+    /** Returns the state of the current attempt, which also counts previous attempts. */
     Attempt attempt() {
         return attempt;
     }
 
-    /** Whether connections start with a PROXY header. Such a connection serves one request, since the header names its client. */
+    /**
+     * Returns whether connections start with a PROXY header. Such a connection serves only one request, because the
+     * header identifies a specific client.
+     */
     boolean sendsProxyHeader() {
         return upstream().connection().proxyProtocol() != ProxyProtocol.NONE;
     }
 
-    /** The PROXY header that a new connection has to start with; null for none. */
+    /** Returns the PROXY header to send on a new connection, or null if none is needed. */
     public byte @Nullable [] connectionHeader() {
         return sendsProxyHeader()
                 ? ProxyHeader.encode(upstream().connection().proxyProtocol(), client().addresses())
@@ -112,10 +115,11 @@ public final class EndpointSearch {
     }
 
     /**
-     * Decides whether to tell the endpoint to close the connection after the request. That is the case if its PROXY header names this
-     * client, if the endpoint might take the body for another request, or if the application's settings ask for it.
+     * Decides whether to ask the endpoint to close the connection after this request. This is necessary if the
+     * connection has a PROXY header, if the endpoint might mistake the body for another request, or if the
+     * application's settings require it.
      *
-     * @param bound whether the client keeps its connection to the endpoint
+     * @param bound whether the endpoint connection is reserved for this client
      */
     boolean usesConnectionOnce(RequestHead head, boolean bound) {
         HealthSpec.Reuse reuse = upstream().health().reuse();
@@ -129,12 +133,12 @@ public final class EndpointSearch {
         return askedToClose;
     }
 
-    /** Whether the head of the request has the line {@code Connection: close}. */
+    /** Returns whether the outgoing request contains {@code Connection: close}. */
     public boolean headAsksToClose() {
         return headAsksToClose;
     }
 
-    /** Whether the head of the request leaves the connection open for the requests of other clients. */
+    /** Returns whether the outgoing request allows other clients to reuse the connection afterwards. */
     public boolean expectsPooling() {
         return expectsPooling;
     }
@@ -149,15 +153,16 @@ public final class EndpointSearch {
      * many clients, so the key is the forwarded address.
      */
     public Object sender() {
-        // The address is a byte array that belongs to one connection, and arrays are compared by identity.
+        // client().address() works as a key for the connection. Each connection has its own byte array, and arrays are
+        // compared by identity.
         return Objects.requireNonNullElse(accounting.forwardedClient(), client().address());
     }
 
     /**
      * Releases a connection after a complete response.
      *
-     * @param reusable whether it can take another request
-     * @param login whether the client is logged in on it, so that it must not serve others
+     * @param reusable whether the connection can serve another request
+     * @param login whether the client has authenticated on the connection, so that it must not be shared
      */
     void giveBack(EndpointStream connection, boolean reusable, boolean login, ClientStream to) {
         boolean another = reusable && !askedToClose;
@@ -171,7 +176,10 @@ public final class EndpointSearch {
         }
     }
 
-    /** Begins an attempt on the connection that is bound to the client's, on which it may be logged in. Returns null if there is none. */
+    /**
+     * Starts an attempt on an endpoint connection that is reserved for this client because the client may have
+     * authenticated on it. Returns that connection, or null if there is none.
+     */
     BoundConnections.@Nullable Connection takeBound(@Nullable BoundConnections bound) {
         if (bound == null) {
             return null;
@@ -197,7 +205,10 @@ public final class EndpointSearch {
         return ports.await(connectTimeout, tryAgain);
     }
 
-    /** Queues a request for which no endpoint is left. Returns null if it now waits, and otherwise the reply to the client. */
+    /**
+     * Tries to queue a request that has no endpoint left to try. Returns null if it was queued, otherwise the error
+     * reply for the client.
+     */
     @Nullable
     LocalReply waitOrGiveUp(Runnable wakeUp) {
         Upstream latest = latestUpstream();
@@ -219,13 +230,13 @@ public final class EndpointSearch {
         return resources.context().snapshot().upstreams().get(upstream().name());
     }
 
-    /** As {@link TreeRetryPolicy#read}. */
+    /** See {@link TreeRetryPolicy#read}. */
     @Nullable
     DeclineReason declined(ResponseHead head, HeaderEdits edits) {
         return treeRetry.read(head, edits);
     }
 
-    /** Records that a child has given the request back with this status. */
+    /** Records that a child load balancer has declined the request with the given status. */
     void afterDecline(DeclineReason reason, int status) {
         lastFailure = reason.reply(status);
         if (reason == DeclineReason.UNANSWERED) {
@@ -235,7 +246,7 @@ public final class EndpointSearch {
         }
     }
 
-    /** Returns the reply to a queued request that must not wait any longer, or null if it may. */
+    /** Returns the error reply for a queued request that must stop waiting, or null if the request may keep waiting. */
     @Nullable
     LocalReply reasonToStopWaiting(@Nullable Upstream latest) {
         if (attempt.hasWaited()) {
@@ -244,7 +255,7 @@ public final class EndpointSearch {
         if (latest == null || !latest.takesOverFrom(upstream())) {
             return treeRetry.reply(LocalReply.NO_ENDPOINT);
         }
-        // A maintenance may have begun since the request passed the filters.
+        // Check for maintenance mode again, because it may have been enabled while the request was waiting.
         FilterChain filters = latest.filters();
         return filters == null || filters == upstream().filters()
                 ? null
@@ -293,14 +304,21 @@ public final class EndpointSearch {
         return race.enter(endpoint, resources.loop().now());
     }
 
-    /** A connection that names its client in a PROXY header is of no use to others. */
+    /**
+     * Stops waiting for the other connections that are still being opened for this request. Normally they finish
+     * connecting and serve other requests. With the PROXY protocol they are cancelled, because their header ties them
+     * to this client.
+     */
     private void stopOthers() {
         if (!race.isEmpty()) {
             race.stop(!sendsProxyHeader());
         }
     }
 
-    /** A new connection is ready. */
+    /**
+     * Records that a new connection has been established, and stops waiting for the request's other connection
+     * attempts.
+     */
     void connected(EndpointStream connection) {
         ConnectRace.Entrant first = race.end(connection.endpoint());
         if (first != null) {
@@ -312,7 +330,7 @@ public final class EndpointSearch {
         ports.forget();
     }
 
-    /** Opening a connection failed. */
+    /** Records a failed connection attempt, and the error to send if no other endpoint can be reached. */
     void connectFailed(EndpointState to, Throwable cause) {
         ConnectRace.Entrant failed = race.end(to);
         if (failed != null) {
@@ -336,7 +354,8 @@ public final class EndpointSearch {
     Endpoint lost(EndpointStream connection) {
         Endpoint endpoint = attempt.endpoint();
         if (endpoint != null && !reconnected && (connection.reused() || connection.untouched())) {
-            // The endpoint probably closed an idle connection just as the request was sent. That is no fault.
+            // Retry the same endpoint once, without counting a failure. It probably closed an idle connection just as
+            // the request was sent.
             reconnected = true;
             attempt.again(endpoint);
             return endpoint;
@@ -346,14 +365,14 @@ public final class EndpointSearch {
         return null;
     }
 
-    /** Tells the balancer about the request, if its policy depends on it. */
+    /** Passes the request to the balancer if its policy needs request data. */
     void describe(RequestHead head, TrustedNetworks trusted) {
         if (upstream().balancer().reads()) {
             attempt.describe(new BalancedRequest(head, client().inet(), trusted));
         }
     }
 
-    /** Sets the cookie that keeps the client on the endpoint, if the balancing policy wants that. */
+    /** Adds the sticky cookie to the response if the balancing policy requires it. */
     void setCookie(ResponseHead head, HeaderEdits response) {
         String cookie = attempt.cookie();
         if (cookie != null
@@ -384,14 +403,14 @@ public final class EndpointSearch {
         }
     }
 
-    /** Stops connecting. */
+    /** Cancels all connection attempts and stops waiting for an endpoint. */
     void abandon() {
         attempt.stopWaiting();
         race.stop(false);
         ports.cancel();
     }
 
-    /** The exchange has ended. */
+    /** Clears the state after the exchange has ended. */
     void reset() {
         abandon();
         attempt.reset();

@@ -7,9 +7,11 @@ import io.scrimplb.proxy.transport.HostSilence;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoint's side of an exchange: an HTTP/1.1 connection, an HTTP/2 stream or a responder. It serves only this exchange until that ends.
+ * The endpoint's side of an exchange: an HTTP/1.1 connection, an HTTP/2 stream or a responder. A stream serves one
+ * exchange at a time.
  *
- * <p>It reports the response and its own faults to the {@link Exchange}. All on the exchange's event loop.
+ * <p>The stream reports the response and any failure to the {@link Exchange}. All methods run on the exchange's event
+ * loop.
  */
 public interface EndpointStream {
     EndpointState endpoint();
@@ -17,7 +19,7 @@ public interface EndpointStream {
     /** Whether the connection served another exchange before. */
     boolean reused();
 
-    /** Whether the endpoint certainly did not process the request. Only HTTP/2 can say so. */
+    /** Returns whether the endpoint is known not to have processed the request. Only HTTP/2 can signal this. */
     default boolean untouched() {
         return false;
     }
@@ -25,17 +27,19 @@ public interface EndpointStream {
     /** Whether any byte of a response has arrived. */
     boolean answering();
 
-    /** Asks the kernel whether the endpoint's host is still there. Too costly for every request. */
+    /**
+     * Asks the kernel whether the endpoint's host is still responding. This is too expensive to call for every request.
+     */
     HostSilence hostSilence();
 
-    /** Sends the head and the part of the body that is there. */
+    /** Sends the request head and the part of the body received so far. */
     void send(OutgoingRequest request);
 
     /**
      * Sends more of the body.
      *
-     * @param part is released by this stream
-     * @param last whether the request ends with it, trailer included
+     * @param part the data, which this stream releases
+     * @param last whether this part completes the request, including any trailers
      */
     void body(ByteBuf part, boolean last);
 
@@ -48,31 +52,34 @@ public interface EndpointStream {
 
     void flush();
 
-    /** Whether the socket has taken everything that was sent. */
+    /** Returns whether all written data has been handed to the socket. */
     boolean isSent();
 
-    /** Number of bytes that wait for the endpoint. */
+    /** Returns the number of bytes waiting to be sent to the endpoint. */
     long unsentBytes();
 
-    /** Bytes of memory that are taken by what waits for the endpoint, or has come from it and waits. */
+    /** Returns the memory used by buffered data in both directions. */
     long heldBytes();
 
-    /** The connection to the endpoint if it carries nothing but this stream; else null. */
+    /** Returns the endpoint connection if this stream has exclusive use of it, otherwise null. */
     default @Nullable Channel ownChannel() {
         return null;
     }
 
-    /** Bytes of the response's body that are still to come through the {@link #ownChannel}, or 0 if that is not known. */
+    /** Returns the number of response body bytes still expected on the {@link #ownChannel}, or 0 if unknown. */
     default long remainingBytes() {
         return 0;
     }
 
-    /** Bytes of heap that count for this stream beyond a socket. */
+    /** Returns the heap used by this stream in addition to its socket. */
     default long codecBytes() {
         return 0;
     }
 
-    /** Whether it takes more of the body. If not, the client's body is not read. */
+    /**
+     * Returns whether the endpoint can accept more of the request body. While it cannot, reading from the client is
+     * paused.
+     */
     boolean isWritable();
 
     /** Starts or stops reading the response. */
@@ -95,10 +102,10 @@ public interface EndpointStream {
         return null;
     }
 
-    /** The exchange no longer needs it. Stops the request. */
+    /** Aborts the request because the exchange no longer needs this stream. */
     void abandon();
 
-    /** Removes this handler from the channel and returns the channel, after an upgrade. Only HTTP/1.1 has those. */
+    /** Removes this handler after a protocol upgrade and returns the channel. Only HTTP/1.1 supports this. */
     default Channel detach() {
         throw new IllegalStateException("a stream has no channel of its own");
     }

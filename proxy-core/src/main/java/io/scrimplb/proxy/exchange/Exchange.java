@@ -55,7 +55,10 @@ import org.jspecify.annotations.Nullable;
  * decisions. All run on one event loop. An exchange that has ended is reused for another request.
  */
 public final class Exchange {
-    /** How long a head waits for the {@linkplain BodyStart start of its body}, which most clients send at once. */
+    /**
+     * How long to delay a request head while waiting for the {@linkplain BodyStart start of its body}, which most
+     * clients send immediately.
+     */
     private static final long BODY_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Pool pool;
@@ -71,7 +74,7 @@ public final class Exchange {
     private @Nullable ClientStream client;
     private @Nullable Snapshot snapshot;
 
-    /** Whether to believe the request's forwarding headers. */
+    /** Whether the request's forwarding headers are trusted. */
     private boolean trusted;
 
     /** Set while the request waits for a filter, for valid routes or for the {@link RequestPacer}. */
@@ -80,7 +83,10 @@ public final class Exchange {
     /** The exchange whose response a filter is waiting for; see {@link #runningSubrequest}. */
     private @Nullable Exchange subrequest;
 
-    /** Whether the search for an endpoint waits for the start of the body, which decides whether the connection can be reused. */
+    /**
+     * Whether selecting an endpoint is delayed until the first bytes of the request body arrive. Those bytes determine
+     * whether the endpoint connection can safely be reused afterwards.
+     */
     private boolean awaitsBody;
 
     private long awaitsBodySinceNanos;
@@ -88,10 +94,13 @@ public final class Exchange {
     /** The connection or stream that serves the request; null before there is one and after the response. */
     private @Nullable EndpointStream endpoint;
 
-    /** Whether the response began before the whole request was sent, so that the connection cannot take another. Set with each head. */
+    /**
+     * Whether the response started before the request was completely sent, in which case the connection cannot be
+     * reused. Updated for each response head.
+     */
     private boolean answeredEarly;
 
-    /** Bytes of heap for the connection to the endpoint; 0 until the request has a route. */
+    /** Estimated heap use of the endpoint connection, or 0 until the request has been routed. */
     private int endpointBytes;
 
     /** Bytes of heap that were charged to the memory budget. */
@@ -108,10 +117,10 @@ public final class Exchange {
     // ---- The request
 
     /**
-     * Starts with a request whose head was just parsed.
+     * Starts handling a request whose head has just been parsed.
      *
-     * @param in bytes after the head; the part that belongs to the body is consumed
-     * @param startNanos when the first byte of the request arrived, as {@link System#nanoTime()}
+     * @param in the bytes following the head, from which the body is consumed
+     * @param startNanos the {@link System#nanoTime()} at which the first byte of the request arrived
      */
     public void begin(ClientStream from, RequestHead head, ByteBuf in, long startNanos) {
         client = from;
@@ -138,7 +147,7 @@ public final class Exchange {
         }
     }
 
-    /** Goes on with a request that has waited. */
+    /** Resumes a suspended request. */
     private void resume(RequestFilter rest) {
         HeldRequest waited = Objects.requireNonNull(held);
         held = null;
@@ -166,7 +175,7 @@ public final class Exchange {
         return pool.filters.of(client(), accounting.forwardedClient(), snapshot(), head, facts, trusted);
     }
 
-    /** Holds, forwards or refuses the request, as its filters have just decided. */
+    /** Suspends, forwards or rejects the request, depending on what its filters have just decided. */
     private void dispatch(boolean passes, RequestHead head, ByteBuf in) {
         FilterRunner filters = pool.filters;
         HeldRequest waiting = filters.held();
@@ -179,7 +188,8 @@ public final class Exchange {
         } else if (passes && upstream != null) {
             forward(upstream, head, in);
         } else {
-            // The connection can stay open if the whole body has arrived.
+            // Discard the body of the rejected request. If all of it has already arrived, the connection can serve
+            // another request.
             request.begin(head, true);
             reply(request.skip(in, client().alloc()) ? Objects.requireNonNull(refusal) : LocalReply.BAD_BODY);
         }
@@ -192,7 +202,8 @@ public final class Exchange {
         charge();
         SubrequestStream question = waiting.question();
         if (question != null) {
-            // It needs a task of its own, because the exchanges of a loop share their buffers.
+            // Start the subrequest in a separate task, because all exchanges on an event loop share buffers that this
+            // request is still using.
             resources.loop().executor().execute(() -> resources.guarded(() -> ask(waiting, question)));
         }
     }
@@ -210,7 +221,7 @@ public final class Exchange {
         }
     }
 
-    /** Starts with a request of a filter, which has no body and needs no route. Its forwarding headers count. */
+    /** Starts a filter's subrequest, which has no body and bypasses routing. Its forwarding headers are trusted. */
     private void beginSubrequest(Upstream upstream, SubrequestStream from, RequestHead head) {
         client = from;
         snapshot = resources.context().snapshot();
@@ -225,7 +236,10 @@ public final class Exchange {
         forward(upstream, head, Unpooled.EMPTY_BUFFER);
     }
 
-    /** Returns null as soon as the subrequest has ended, because its exchange may then be serving another client. */
+    /**
+     * Returns the exchange of the subrequest that a filter is waiting for, or null if there is none. A finished
+     * subrequest is never returned, because its exchange object may already have been reused for another client.
+     */
     private @Nullable Exchange runningSubrequest() {
         return subrequest != null && held != null && subrequest.client == held.question() ? subrequest : null;
     }
@@ -234,11 +248,13 @@ public final class Exchange {
     private void forward(Upstream upstream, RequestHead head, ByteBuf in) {
         ClientStream from = client();
         Responder responder = facts.responder;
-        // The endpoint may turn out to speak either version of HTTP. The body then gets its chunks when it is sent.
+        // Apply HTTP/1.1 body framing now only if the endpoint is known to use HTTP/1.1. Otherwise any chunked encoding
+        // is added when the body is sent.
         request.begin(head, responder == null && upstream.connection().protocol() == EndpointProtocol.HTTP);
         request.limit(facts);
-        // A question must not use up an endpoint's turn, or the requests that follow would all go to the other
-        // endpoints.
+        // Some requests are only queries that ask an endpoint which path it would serve. Use a copy of the balancer for
+        // these. Otherwise they would use up round-robin turns, and some endpoints could get only queries and no real
+        // requests.
         Upstream among = facts.isQuestion ? upstream.copy() : upstream;
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
@@ -267,7 +283,7 @@ public final class Exchange {
         }
     }
 
-    /** Forwards more of the request's body. Does nothing until an endpoint takes the request. */
+    /** Forwards more of the request body. Does nothing until the request has an endpoint. */
     public void forwardBody(ByteBuf in) {
         if (awaitsBody && in.isReadable()) {
             ClientStream from = client();
@@ -295,9 +311,10 @@ public final class Exchange {
     }
 
     /**
-     * Ends a body that ends with the client's stream. Does nothing until an endpoint takes the request.
+     * Completes a body that is delimited by the end of the client's stream. Does nothing until the request has an
+     * endpoint.
      *
-     * @param trailers allowed trailer lines, each with its CRLF; may be empty
+     * @param trailers the permitted trailer lines, each ending in CRLF; may be empty
      */
     public void endBody(byte[] trailers) {
         EndpointStream to = endpoint;
@@ -318,12 +335,12 @@ public final class Exchange {
         }
     }
 
-    /** Whether the request's body has been read to its end. */
+    /** Returns whether the request body has been read completely. */
     public boolean requestDone() {
         return request.done();
     }
 
-    /** Whether the endpoint takes no more of the request's body at the moment. */
+    /** Returns whether the endpoint currently cannot accept more of the request body. */
     public boolean endpointIsFull() {
         EndpointStream to = endpoint;
         return to != null && !to.isWritable();
@@ -336,19 +353,18 @@ public final class Exchange {
         }
     }
 
-    /** The endpoint takes more of the request again. */
+    /** Resumes forwarding the request body when the endpoint becomes writable. */
     public void endpointWritable() {
         progress.advanced(now());
         client().advance();
         flushEndpoint();
     }
 
-    /** What is known about the request. */
     public RequestFacts facts() {
         return facts;
     }
 
-    /** Returns the decisions about the connection to the endpoint. */
+    /** Returns the object that decides which endpoint and connection this request uses. */
     public EndpointSearch search() {
         return search;
     }
@@ -357,7 +373,7 @@ public final class Exchange {
         return request;
     }
 
-    /** Copies a head together with what is known about its client. */
+    /** Returns a copy of the request head, together with the client's address and whether the client uses TLS. */
     RequestInfo describe(RequestHead head) {
         return ParsedRequest.copyOf(
                 head, accounting.clientAddress(), client().peer().secure());
@@ -375,7 +391,10 @@ public final class Exchange {
         }
     }
 
-    /** If no endpoint is left and no connection is being opened, the request waits or gets the last failure. */
+    /**
+     * Tries the next endpoint. If none is left and no connection is being opened, the request is either queued or
+     * answered with the error of its last failed attempt.
+     */
     private void tryNextEndpoint() {
         Endpoint next = search.attempt().next();
         if (next != null) {
@@ -447,7 +466,7 @@ public final class Exchange {
         request.markSent(now());
         to.send(request);
         to.flush();
-        // If awaitsBody is set, this was called from forwardBody(), which sends the body when this returns.
+        // If awaitsBody is set, this method was reached from forwardBody(), which will send the body itself.
         if (!request.done() && !awaitsBody) {
             client().advance();
             to.flush();
@@ -473,7 +492,7 @@ public final class Exchange {
     /**
      * Forwards the head of the final response.
      *
-     * @param body is set up to read the body that follows
+     * @param body configured by this method to read the response body
      */
     public void responseHead(ResponseHead head, MessageBody body) {
         if (head.status < 300 && client().mustUpgrade()) {
@@ -513,10 +532,10 @@ public final class Exchange {
     }
 
     /**
-     * Forwards a part of the response's body.
+     * Forwards part of the response body.
      *
-     * @param part is released here
-     * @param last whether the response ends with it, trailer included
+     * @param part the data, which this method releases
+     * @param last whether this part completes the response, including any trailers
      */
     public void responseBody(ByteBuf part, boolean last) {
         ticket.received(part.readableBytes());
@@ -529,18 +548,21 @@ public final class Exchange {
         written();
     }
 
-    /** The client's connection, if the body may go into it without passing {@link #responseBody}; else null. */
+    /**
+     * Returns the client's channel if the response body may be written to it directly, bypassing {@link #responseBody}.
+     * Returns null otherwise.
+     */
     public @Nullable Channel bypass() {
         return facts.stages != null && facts.stages.transforms() ? null : client().plainChannel();
     }
 
-    /** So many bytes of the body went into the {@link #bypass}. */
+    /** Counts body bytes that were written directly to the {@link #bypass} channel. */
     public void bypassed(int bytes) {
         client().countOut(bytes);
         written();
     }
 
-    /** Sends what the stages make of a part of the body. Returns false if the exchange has ended. */
+    /** Transforms part of the body and sends the result. Returns false if the exchange has ended. */
     private boolean transform(ResponsePipeline stages, ByteBuf part, Step step) {
         ByteBuf output;
         try {
@@ -562,7 +584,7 @@ public final class Exchange {
         followClient();
     }
 
-    /** Stops reading from the endpoint while the client takes no more. */
+    /** Pauses reading from the endpoint if the client is not writable. */
     private void followClient() {
         EndpointStream from = endpoint;
         if (from != null && !client().isWritable()) {
@@ -575,7 +597,7 @@ public final class Exchange {
         }
     }
 
-    /** Sends what waits for the client, also in the stages. */
+    /** Flushes the stages and sends all buffered data to the client. */
     public void flushResponse() {
         ClientStream to = client();
         ResponsePipeline stages = facts.stages;
@@ -583,15 +605,16 @@ public final class Exchange {
             transform(stages, Unpooled.EMPTY_BUFFER, Step.FLUSH);
         }
         to.flush();
-        // Short pieces reach the socket only now.
+        // Small writes are buffered and reach the socket only on a flush, so check again whether the client is still
+        // writable.
         followClient();
     }
 
     /**
-     * The response is complete.
+     * Completes the response.
      *
-     * @param reusable whether the endpoint takes another request on the connection
-     * @param trailers trailer lines that were not part of the body, each with its CRLF; may be empty
+     * @param reusable whether the endpoint accepts another request on the connection
+     * @param trailers trailer lines that were not sent with the body, each ending in CRLF; may be empty
      */
     public void responseEnd(EndpointStream connection, boolean reusable, byte[] trailers) {
         forgetEndpoint();
@@ -613,10 +636,10 @@ public final class Exchange {
     }
 
     /**
-     * The endpoint switched protocols (101). From now on bytes pass unchanged in both directions.
+     * Handles a 101 response, after which bytes are relayed unchanged in both directions.
      *
-     * @param afterHead bytes after the response's head; the caller releases them
-     * @return null if the exchange accepts the switch, else the fault as a constant text
+     * @param afterHead the bytes following the response head, which the caller releases
+     * @return null if the upgrade is accepted, otherwise a constant string that describes the error
      */
     public @Nullable String upgraded(ResponseHead head, EndpointStream connection, ByteBuf afterHead) {
         String fault = UpgradedExchange.fault(head, facts, request.done() && connection.isSent());
@@ -641,10 +664,10 @@ public final class Exchange {
     }
 
     /**
-     * The endpoint's response is invalid. The caller closes the connection or stream.
+     * Fails the exchange because the response is invalid. The caller must close the connection or stream.
      *
-     * @param fault what is wrong, as a constant text
-     * @param excerpt the invalid bytes, see {@link io.scrimplb.proxy.http.MessageExcerpt}; may be empty
+     * @param fault a constant string that describes the error
+     * @param excerpt the invalid bytes (see {@link io.scrimplb.proxy.http.MessageExcerpt}); may be empty
      */
     public void badResponse(@Nullable String fault, String excerpt) {
         search.logBadResponse(String.valueOf(fault), excerpt);
@@ -652,7 +675,9 @@ public final class Exchange {
         fail(LocalReply.BAD_RESPONSE);
     }
 
-    /** The endpoint's connection ended before the response did. Sends the request again if that is safe. */
+    /**
+     * Handles an endpoint connection that closed before the response was complete. Retries the request if that is safe.
+     */
     public void endpointLost(EndpointStream connection) {
         forgetEndpoint();
         if (progress.responseStarted() || (progress.hasInterims() && facts.modern)) {
@@ -671,7 +696,7 @@ public final class Exchange {
         }
     }
 
-    /** The endpoint has reset its HTTP/2 stream before the end of the response. */
+    /** Handles an HTTP/2 stream that the endpoint reset before the response was complete. */
     public void endpointReset(EndpointStream stream, Http2Error code) {
         ClientStream to = client();
         if (!to.takesReset() || (stream.untouched() && request.mayResend(true))) {
@@ -680,7 +705,8 @@ public final class Exchange {
         }
         forgetEndpoint();
         if (code == Http2Error.CANCEL) {
-            // A gRPC server does this at the deadline that the client has set.
+            // Do not count a cancellation as an endpoint failure. A gRPC server cancels the stream when the client's
+            // deadline expires.
             search.attempt().end(Outcome.ABANDONED);
         } else if (!progress.responseStarted()) {
             accounting.failed(ErrorCause.UPSTREAM_RESET);
@@ -689,13 +715,16 @@ public final class Exchange {
         to.reset(code);
     }
 
-    /** The response ends with a gRPC status that blames the server. Call it between its head and its end. */
+    /**
+     * Records a gRPC status that indicates a server error. Must be called after the response head and before the
+     * response ends.
+     */
     public void callFailed() {
         search.attempt().failedAfterHead(client().peer().inet());
         accounting.failed(ErrorCause.GRPC_ERROR);
     }
 
-    /** The client takes more of the response again. */
+    /** Resumes reading the response when the client becomes writable. */
     public void clientWritable() {
         progress.advanced(now());
         EndpointStream from = endpoint;
@@ -752,8 +781,9 @@ public final class Exchange {
     }
 
     /**
-     * Takes the request back from an endpoint whose host is gone, or after the application's timeout for retries. Nothing else is a reason,
-     * because the endpoint may be working at it. Returns whether the exchange has left the endpoint.
+     * Gives up on the endpoint if its host is unreachable or the application's retry timeout has expired. Otherwise the
+     * exchange keeps waiting, because the endpoint may still be processing the request. Returns whether the endpoint
+     * was abandoned.
      */
     private boolean leftEndpoint(EndpointStream from) {
         if (progress.responseStarted() || progress.hasInterims() || from.answering()) {
@@ -768,7 +798,8 @@ public final class Exchange {
             tryNextEndpoint();
             return true;
         }
-        // While the endpoint is in the spec, its host may come back and answer.
+        // Fail the request only if the unreachable endpoint has also been removed from the configuration. Until then,
+        // its host may recover and respond.
         if (gone && from.endpoint().retired()) {
             fail(LocalReply.UPSTREAM_TIMEOUT);
             return true;
@@ -783,7 +814,7 @@ public final class Exchange {
         }
     }
 
-    /** Number of bytes of the request that wait for the endpoint. */
+    /** Returns the number of request bytes waiting to be sent to the endpoint. */
     public long unsentBytes() {
         EndpointStream to = endpoint;
         return to == null ? 0 : to.unsentBytes();
@@ -795,7 +826,7 @@ public final class Exchange {
         return to == null ? 0 : to.heldBytes();
     }
 
-    /** Calls {@code action} for the connection to the endpoint, if the exchange has one for itself. */
+    /** Calls {@code action} with the endpoint connection if this exchange has exclusive use of it. */
     public void forEachEndpoint(Consumer<Channel> action) {
         Channel own = endpoint == null ? null : endpoint.ownChannel();
         if (own != null) {
@@ -803,7 +834,7 @@ public final class Exchange {
         }
     }
 
-    /** Bytes of heap that the exchange takes, with its connection to an endpoint. */
+    /** Returns the heap used by this exchange, including its endpoint connection. */
     public long heapBytes() {
         HeldRequest waiting = held;
         EndpointStream to = endpoint;
@@ -818,14 +849,17 @@ public final class Exchange {
                 + (waiting == null ? 0 : waiting.heapBytes());
     }
 
-    /** Charges the memory budget with the change of {@link #heapBytes}. An exchange that has ended gives all back. */
+    /**
+     * Updates the memory budget to match {@link #heapBytes}. Once the exchange has ended, the entire charge is
+     * released.
+     */
     void charge() {
         long bytes = client == null ? 0 : heapBytes();
         resources.loop().memory().charge(bytes - chargedBytes);
         chargedBytes = bytes;
     }
 
-    /** Ends the exchange to keep the memory budget. The caller closes the client's connection. */
+    /** Aborts the exchange to stay within the memory budget. The caller must close the client connection. */
     public void evict() {
         dropEndpoint();
         if (!progress.responseStarted()) {
@@ -835,23 +869,26 @@ public final class Exchange {
         end(ErrorCause.MEMORY_LIMIT);
     }
 
-    // ---- The end
+    // ---- Completion
 
-    /** The client's connection or stream has ended. */
+    /** Aborts the exchange because the client's connection or stream has closed. */
     public void clientGone() {
         paused.abandon();
         dropEndpoint();
         end(ErrorCause.CLIENT_ABORTED);
     }
 
-    /** A response stage or a responder has thrown. No endpoint is to blame. */
+    /**
+     * Fails the exchange after a response stage or responder threw an exception. This does not count against the
+     * endpoint.
+     */
     void extensionFailed(Throwable cause) {
         resources.logFailure(cause);
         search.attempt().end(Outcome.ABANDONED);
         fail(LocalReply.INTERNAL_ERROR);
     }
 
-    /** Replies with an error. If the response has begun, cuts it off instead. */
+    /** Sends an error reply, or aborts the response if it has already started. */
     void fail(LocalReply reply) {
         dropEndpoint();
         if (!progress.responseStarted()) {
@@ -864,9 +901,10 @@ public final class Exchange {
         to.cut(byClient);
     }
 
-    /** Replies with a response of the proxy itself, and ends the exchange. */
+    /** Sends a response generated by the proxy and ends the exchange. */
     private void reply(LocalReply reply) {
-        // After an invalid request nobody knows where the next one begins.
+        // Decide whether the connection may stay open. It must close after an invalid request, because it is unclear
+        // where the next request would start.
         boolean mayPersist =
                 request.done() && reply.cause() != ErrorCause.BAD_REQUEST && reply.cause() != ErrorCause.LISTENER_GONE;
         LocalReply filtered = filtered(reply);
@@ -893,7 +931,7 @@ public final class Exchange {
         to.exchangeEnded(requestRead);
     }
 
-    /** Counts and logs the exchange, and makes it free for another request. */
+    /** Records the exchange in the counters and the access log, and releases this object for reuse. */
     private void end(@Nullable ErrorCause cause) {
         awaitsBody = false;
         ticket.end(cause == null);
@@ -912,13 +950,13 @@ public final class Exchange {
         pool.giveBack(this);
     }
 
-    /** The endpoint's stream has ended, or belongs to somebody else now. */
+    /** Drops the reference to the endpoint stream after it has ended or been handed off. */
     private void forgetEndpoint() {
         endpoint = null;
         paused.end();
     }
 
-    /** Stops the request at its endpoint, or stops waiting for one. */
+    /** Aborts the request at its endpoint, or cancels the wait for a filter or an endpoint. */
     private void dropEndpoint() {
         EndpointStream to = endpoint;
         HeldRequest waiting = held;
@@ -938,7 +976,7 @@ public final class Exchange {
         }
     }
 
-    /** The proxies whose forwarding headers count for this request. */
+    /** Returns the proxies whose forwarding headers are trusted for this request. */
     private TrustedNetworks proxies() {
         return trusted ? snapshot().trusted(client().listener()) : TrustedNetworks.NONE;
     }
@@ -951,7 +989,7 @@ public final class Exchange {
         return Objects.requireNonNull(client, "the exchange has ended");
     }
 
-    /** Those of the request's application. Only after it was forwarded. */
+    /** Returns the timeouts of the request's application. Only valid after the request has been forwarded. */
     private Snapshot.Deadlines deadlines() {
         return snapshot().deadlines(search.upstream());
     }
@@ -960,13 +998,13 @@ public final class Exchange {
         return Objects.requireNonNull(snapshot, "the exchange has ended");
     }
 
-    /** Provides connections to endpoints for one protocol. One for each event loop, and used only on that loop. */
+    /** Provides endpoint connections for one protocol. Each instance is confined to one event loop. */
     public interface Connector {
         /**
-         * Takes an existing connection.
+         * Takes a connection from the pool.
          *
-         * @param maxIdleNanos longest time that it may have been idle
-         * @return null if there is none
+         * @param maxIdleNanos the maximum time for which the connection may have been idle
+         * @return the connection, or null if none is available
          */
         @Nullable
         EndpointStream reuse(Endpoint endpoint, Exchange exchange, long maxIdleNanos);
@@ -985,13 +1023,13 @@ public final class Exchange {
 
     /** Creates and reuses the exchanges of one event loop. Only used on that loop. */
     public static final class Pool {
-        /** Ended exchanges to keep for later requests. */
+        /** Maximum number of finished exchanges pooled for reuse. */
         private static final int MAX_SPARE_EXCHANGES = 256;
 
-        /** An exchange that has grown beyond this is not kept. */
+        /** An exchange that has grown beyond this size is not pooled. */
         private static final int MAX_SPARE_BYTES = 6 * 1024;
 
-        /** The kept exchanges take at most this part of the loop's share of the heap. */
+        /** Limits pooled exchanges to an eighth of the loop's share of the heap. */
         private static final int SPARE_PART = 8;
 
         private final ExchangeResources resources;
@@ -1030,7 +1068,7 @@ public final class Exchange {
             return found;
         }
 
-        /** An exchange for the next request. Call {@link Exchange#begin} at once. */
+        /** Returns a pooled or new exchange. The caller must call {@link Exchange#begin} immediately. */
         public Exchange take() {
             Exchange exchange = spare.pollLast();
             return exchange == null ? new Exchange(this) : exchange;

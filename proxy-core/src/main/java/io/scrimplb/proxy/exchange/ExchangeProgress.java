@@ -6,17 +6,17 @@ import io.scrimplb.proxy.transport.MinimumRate;
 import io.scrimplb.proxy.transport.StallTimer;
 import org.jspecify.annotations.Nullable;
 
-/** How far an exchange has come, and whether it has stalled for too long. Times are {@link System#nanoTime()}. */
+/** Tracks the progress of an exchange and detects timeouts. Times are {@link System#nanoTime()} values. */
 final class ExchangeProgress {
     /**
-     * Limit for the interim responses to one request. An application may report for hours that it is still working; one that sends
-     * more than this never finishes. Checked at each sweep.
+     * Maximum number of interim (1xx) responses per request, checked periodically. An application can report progress
+     * for hours, but cannot keep a request open forever.
      */
     private static final int MAX_INTERIMS = 10_000;
 
     private final StallTimer watch = new StallTimer();
 
-    /** Runs while the client takes nothing of the response, whatever it sends. */
+    /** Measures how long the client has not read any of the response, even if it is still sending. */
     private final StallTimer unread = new StallTimer();
 
     private final MinimumRate rate = new MinimumRate();
@@ -31,7 +31,7 @@ final class ExchangeProgress {
         responseStarted = false;
     }
 
-    /** Bytes moved in either direction. */
+    /** Records that data was transferred in either direction. */
     void advanced(long nowNanos) {
         watch.restart(nowNanos);
     }
@@ -44,7 +44,7 @@ final class ExchangeProgress {
         return interims > 0;
     }
 
-    /** The head of the final response is on its way to the client. */
+    /** Records that the head of the final response is being sent to the client. */
     void startResponse() {
         responseStarted = true;
     }
@@ -70,7 +70,8 @@ final class ExchangeProgress {
         if (!responseStarted && interims > MAX_INTERIMS) {
             return LocalReply.BAD_RESPONSE;
         }
-        // During an upload, reading other responses on the same connection does not count as progress.
+        // Measure how long the exchange has been stalled. During an upload with no response yet, reads by the client do
+        // not count as progress, because it can only be reading responses to other requests.
         long still = watch.still(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
         boolean clientReads = responseStarted && !client.isWritable();
         if (!clientReads) {
@@ -84,14 +85,16 @@ final class ExchangeProgress {
             return still > deadlines.tunnelIdle() ? LocalReply.UPSTREAM_TIMEOUT : null;
         }
         if (request.done()) {
-            // The request may be complete here while a slow endpoint is still taking it.
+            // A slow endpoint may still be reading a request that the proxy has fully received. Measure the timeout
+            // from the end of the request or from the last progress, whichever is later.
             return Math.min(still, nowNanos - request.endNanos()) > deadlines.firstByte()
                     ? LocalReply.UPSTREAM_TIMEOUT
                     : null;
         }
         boolean awaitsContinue = expectsContinue && !hasInterims() && !request.moreSent();
         boolean clientSends = !awaitsContinue && endpoint.isWritable();
-        // gRPC calls can be silent for long. They have no length, and go to applications with HTTP/2.
+        // The minimum transfer rate does not apply to bodies of unknown length sent to HTTP/2 applications, because
+        // gRPC calls can be silent for a long time.
         if (isTooSlow(clientSends && !request.unframed(), request.dataBytes(), deadlines, nowNanos)) {
             return LocalReply.CLIENT_TIMEOUT;
         }
@@ -102,10 +105,10 @@ final class ExchangeProgress {
     }
 
     /**
-     * Checks the minimum rate of the client.
+     * Returns whether the client is below the minimum transfer rate.
      *
-     * @param waitsForClient whether the client alone decides how fast it goes on
-     * @param bytes number of bytes that it has moved
+     * @param waitsForClient whether progress currently depends only on the client
+     * @param bytes the number of bytes that the client has transferred
      */
     private boolean isTooSlow(boolean waitsForClient, long bytes, Snapshot.Deadlines deadlines, long nowNanos) {
         if (!waitsForClient || deadlines.minBytesPerSecond() == 0) {

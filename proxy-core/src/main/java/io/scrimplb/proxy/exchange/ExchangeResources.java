@@ -19,7 +19,9 @@ public final class ExchangeResources {
 
     private static final Logger log = LoggerFactory.getLogger(ExchangeResources.class);
 
-    /** Time between two log entries with a stack trace, since a client may be able to cause the same failure again and again. */
+    /**
+     * Minimum interval between logged stack traces, since a client may be able to trigger the same failure repeatedly.
+     */
     private static final long LOG_INTERVAL_NANOS = 60_000_000_000L;
 
     private final Loop loop;
@@ -44,12 +46,12 @@ public final class ExchangeResources {
         return context;
     }
 
-    /** The last parsed request head. The next one overwrites it. */
+    /** Returns the shared request head, which is overwritten when the next request is parsed. */
     public RequestHead requestHead() {
         return requestHead;
     }
 
-    /** The last parsed response head. The next one overwrites it. */
+    /** Returns the shared response head, which is overwritten when the next response is parsed. */
     public ResponseHead responseHead() {
         return responseHead;
     }
@@ -58,7 +60,7 @@ public final class ExchangeResources {
         return requestIds;
     }
 
-    /** Created for the first request whose application asks for compression. */
+    /** Returns the loop's compressors, which are created on first use. */
     Compressors compressors() {
         if (compressors == null) {
             compressors = new Compressors(loop.memory().budget());
@@ -66,7 +68,7 @@ public final class ExchangeResources {
         return compressors;
     }
 
-    /** Buffer for a head that is to be parsed. A call with a larger size may return a new, empty array. */
+    /** Returns the shared buffer for parsing heads. Requesting a larger size may replace it with a new, empty array. */
     public byte[] headBytes(int size) {
         if (headBytes.length < size) {
             headBytes = new byte[Math.max(size, headBytes.length * 2)];
@@ -80,7 +82,7 @@ public final class ExchangeResources {
         logFailure(cause);
     }
 
-    /** Runs the cleanup of a filter or responder, whose failure must not keep an exchange from ending. */
+    /** Runs a filter's or responder's cleanup and logs any exception, so that the exchange can still end. */
     void guarded(Runnable cleanup) {
         try {
             cleanup.run();
@@ -89,7 +91,7 @@ public final class ExchangeResources {
         }
     }
 
-    /** Logs an unexpected failure: once a minute at most as an error, else for debugging. */
+    /** Logs an unexpected failure, at ERROR level at most once a minute and otherwise at DEBUG level. */
     void logFailure(Throwable cause) {
         long now = System.nanoTime();
         if (now - failureLoggedNanos >= LOG_INTERVAL_NANOS) {

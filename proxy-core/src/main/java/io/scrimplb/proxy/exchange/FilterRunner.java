@@ -36,8 +36,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a request through the filters of its listener, finds its route, and takes it through the filters of the route. One for each
- * event loop; not thread-safe.
+ * Runs a request through the listener's filters, finds its route, and then runs the route's filters. Each event loop
+ * has its own instance. Not thread-safe.
  */
 final class FilterRunner extends ParsedRequest {
     private static final String TOO_LATE = "a FilteredRequest was used after its filter returned";
@@ -48,7 +48,7 @@ final class FilterRunner extends ParsedRequest {
     private final RequestRouter router = new RequestRouter();
     private final AltSvc altSvc = new AltSvc();
 
-    // The request that passes at the moment.
+    // State of the request currently being filtered.
     private @Nullable InetAddress forwarded;
     private @Nullable ClientStream stream;
     private @Nullable Snapshot snapshot;
@@ -86,7 +86,10 @@ final class FilterRunner extends ParsedRequest {
         return this;
     }
 
-    /** Forgets the request, so that an idle loop keeps no old snapshot, and a late call of a filter reaches no other request. */
+    /**
+     * Clears the request state, so that an idle loop does not retain an old snapshot and a late call from a filter
+     * cannot affect another request.
+     */
     void clear() {
         forwarded = null;
         stream = null;
@@ -98,7 +101,7 @@ final class FilterRunner extends ParsedRequest {
     }
 
     /**
-     * Takes a new request to its route, and returns whether it may be forwarded.
+     * Filters and routes a new request, and returns whether it may be forwarded.
      *
      * @param mayStart false to suspend the request before its first filter
      */
@@ -144,7 +147,7 @@ final class FilterRunner extends ParsedRequest {
             return false;
         }
         if (stream().listener().http3() && secure() && clientCertificate() == null) {
-            // Before the filters, so that they can remove it.
+            // Add Alt-Svc before the filters run, so that they can remove it.
             responseEdits().put(altSvc.of(head()));
         }
         CompiledListener listener = snapshot().http(stream().listener());
@@ -153,9 +156,9 @@ final class FilterRunner extends ParsedRequest {
     }
 
     /**
-     * Goes on with a request that has waited.
+     * Continues filtering a request that was suspended.
      *
-     * @param rest the end of the filter that let it wait
+     * @param rest the remaining work of the filter that suspended the request
      * @return whether the request may be forwarded
      */
     boolean resume(HeldRequest waited, RequestFilter rest) {
@@ -169,13 +172,13 @@ final class FilterRunner extends ParsedRequest {
                 && (route == null ? route() : passesDestination(route));
     }
 
-    /** Returns the suspended request if it has to wait, and null otherwise. */
+    /** Returns the request if it is suspended, and null otherwise. */
     @Nullable
     HeldRequest held() {
         return held;
     }
 
-    /** Returns the reply to a request that neither passes nor waits. */
+    /** Returns the proxy's own reply to a request that is neither forwarded nor suspended. */
     @Nullable
     LocalReply reply() {
         return reply;
@@ -187,7 +190,10 @@ final class FilterRunner extends ParsedRequest {
         return route == null ? null : route.upstream();
     }
 
-    /** Returns the counters for the request, or null if it is only a question or its listener is gone. */
+    /**
+     * Returns the counters in which the request is recorded. Returns null if the listener has been removed, or if the
+     * request is only a parent load balancer's query about which path would be served.
+     */
     @Nullable
     RequestCounters counters() {
         if (facts().isQuestion) {
@@ -214,7 +220,11 @@ final class FilterRunner extends ParsedRequest {
         return (filters == null || passes(filters, 0)) && passesDestination(found);
     }
 
-    /** Tells a parent the result of the rewrites. Returns whether the question goes on to an endpoint, which adds its own answer. */
+    /**
+     * Handles a query in which a parent load balancer asks which path would be served for a request. The local rewrites
+     * are applied, and the resulting path is added to the response. Returns whether the query must also be forwarded to
+     * an endpoint, which may change the path further.
+     */
     private boolean passesAsQuestion(Route found) {
         facts().isQuestion = true;
         log(new LogFilter(false, 0));
@@ -225,8 +235,8 @@ final class FilterRunner extends ParsedRequest {
         }
         Upstream upstream = found.upstream();
         if (reply == null && !upstream.endpoints().isEmpty() && !upstream.mayChangePath()) {
-            // No endpoint has anything to add, so the question must not wait for one that is busy, or wake one that
-            // sleeps.
+            // Answer the parent load balancer's path query here, because no endpoint can change the path further.
+            // Forwarding it could mean waiting for a busy endpoint or waking a sleeping one.
             reply = LocalReply.of(DestinationCheck.ANSWER_STATUS);
         }
         return reply == null;
@@ -260,8 +270,8 @@ final class FilterRunner extends ParsedRequest {
         for (RequestFilter filter = check.next(); filter != null; filter = check.next()) {
             if (!passes(filter, FilterChain.EMPTY, 0)) {
                 if (held == null && reply != null && reply.cause() == null && reply.status() >= 500) {
-                    // The 503 of a closed path must not count as an error of the application whose route the request
-                    // took.
+                    // This 5xx reply is deliberate: a filter has blocked the request's final path. Clear the route, so
+                    // that the reply does not count as an application error.
                     route = null;
                 }
                 return false;
@@ -298,7 +308,7 @@ final class FilterRunner extends ParsedRequest {
         return own == null;
     }
 
-    /** Lets the filters that the request did not reach change the reply. */
+    /** Gives the remaining, skipped filters a chance to modify the reply. */
     private void prepareReply(FilterChain chain, int from) {
         for (int i = from; i < chain.size(); i++) {
             try {

@@ -11,12 +11,18 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A request that waits for a filter or for valid routes, and the place where it goes on. Used on its event loop, except {@link #resume}. */
+/**
+ * A request that is suspended while waiting for a filter or for valid routes, together with the position at which it
+ * resumes. All methods except {@link #resume} must be called on its event loop.
+ */
 final class HeldRequest implements SuspendedRequest {
     private final Loop loop;
 
     private final Runnable abandoned;
-    /** Null after the client has gone. A filter may keep this object for longer, and the memory budget no longer counts it. */
+    /**
+     * The request head, or null after the client has disconnected. A filter may keep this object beyond that point, and
+     * the head would then occupy memory that the memory budget no longer tracks.
+     */
     private @Nullable RequestHead head;
 
     private @Nullable SubrequestStream question;
@@ -26,7 +32,7 @@ final class HeldRequest implements SuspendedRequest {
     private int next;
     private boolean over;
 
-    /** @param head a copy that later requests do not change */
+    /** @param head a copy of the request head, which later requests do not overwrite */
     HeldRequest(Loop loop, RequestHead head, Runnable abandoned) {
         this.loop = loop;
         this.head = head;
@@ -34,10 +40,10 @@ final class HeldRequest implements SuspendedRequest {
     }
 
     /**
-     * Sets where the request goes on.
+     * Sets the position at which the request resumes.
      *
-     * @param following index of the next filter in the chain
-     * @param found the route, if the request has one already
+     * @param following the index of the next filter in the chain
+     * @param found the route, or null if the request has not been routed yet
      */
     void at(FilterChain in, int following, @Nullable Route found) {
         chain = in;
@@ -61,12 +67,15 @@ final class HeldRequest implements SuspendedRequest {
         });
     }
 
-    /** Whether it has not reached a filter yet, because the routes had expired or the {@link RequestPacer} held it back. */
+    /**
+     * Returns whether the request was suspended before its first filter, because the routes had expired or the {@link
+     * RequestPacer} delayed it.
+     */
     boolean awaitsRoutes() {
         return chain == null;
     }
 
-    /** The client has gone. */
+    /** Cancels the request because the client has disconnected. */
     void abandon() {
         if (!over) {
             over = true;
@@ -79,7 +88,7 @@ final class HeldRequest implements SuspendedRequest {
         return Objects.requireNonNull(head);
     }
 
-    /** Makes the memory of a subrequest count for this request's client. */
+    /** Charges the memory of a subrequest to this request's client. */
     void awaits(SubrequestStream asking) {
         question = asking;
     }

@@ -9,17 +9,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of the parts of a request's head that its record may need, because the next request overwrites the head. Most requests need no
- * record, so the texts are only made if somebody asks. Used again for each request.
+ * Copies the parts of a request head that the access log may need, because the next request overwrites the head. Most
+ * requests are not logged, so strings are created only on demand. Instances are reused.
  */
 final class LoggedRequest {
-    /** Enough for most requests. */
+    /** Initial buffer size, which is enough for most requests. */
     private static final int USUAL_BYTES = 512;
 
-    /** Bytes of the path that are kept without an access log. */
+    /** Maximum number of path bytes kept when the access log is disabled. */
     private static final int MAX_PATH = 256;
 
-    /** Parameters of OAuth 2 and OpenID Connect. */
+    /** The OAuth 2 and OpenID Connect query parameters whose values are masked. */
     private static final String TOKENS = "access_token|id_token|id_token_hint";
 
     private static final Pattern TOKEN = Pattern.compile("([?&](?:" + TOKENS + ")=)[^&]*");
@@ -33,7 +33,10 @@ final class LoggedRequest {
     private int refererEnd;
     private String protocol = "";
 
-    /** @param all whether to keep the whole target, the user agent and the referrer, else only the beginning of the path without the query */
+    /**
+     * @param all true to keep the whole target, the user agent and the referrer; false to keep only the start of the
+     *     path, without the query
+     */
     void take(RequestHead head, boolean all) {
         protocol = head.protocol();
         methodEnd = put(head, 0, head.methodEnd, 0);
@@ -64,7 +67,7 @@ final class LoggedRequest {
         return end;
     }
 
-    /** Frees what a long request needed. */
+    /** Shrinks the buffer if a long request has enlarged it. */
     void drop() {
         if (bytes.length > USUAL_BYTES) {
             bytes = new byte[USUAL_BYTES];
@@ -79,13 +82,17 @@ final class LoggedRequest {
         return text(0, methodEnd);
     }
 
-    /** As the client sent it, but at least a slash, and without the secrets of a login. */
+    /** Returns the path as the client sent it, with login secrets masked. An empty path is returned as a slash. */
     String path() {
         boolean starts = pathEnd > methodEnd && bytes[methodEnd] != '?';
         return masked(starts ? text(methodEnd, pathEnd) : "/" + text(methodEnd, pathEnd));
     }
 
-    /** Covers the logins of applications too. Elsewhere, {@code code} and {@code state} alone are harmless names. */
+    /**
+     * Masks OAuth secrets in a query string, whether the login is handled by the proxy or by the application.
+     * Parameters named {@code code} and {@code state} have many other uses, so they are masked only if the URL looks
+     * like an OAuth callback.
+     */
     private static String masked(String target) {
         if (target.indexOf('?') < 0) {
             return target;
@@ -94,7 +101,7 @@ final class LoggedRequest {
         return (callback ? CALLBACK_SECRET : TOKEN).matcher(target).replaceAll("$1***");
     }
 
-    /** Without the port; null if the client named none. */
+    /** Returns the host without the port, or null if the client sent none. */
     @Nullable
     String host() {
         return hostEnd > pathEnd ? text(pathEnd, hostEnd) : null;
@@ -105,7 +112,7 @@ final class LoggedRequest {
         return agentEnd > hostEnd ? text(hostEnd, agentEnd) : null;
     }
 
-    /** Without the secrets of a login. */
+    /** Returns the referrer with login secrets masked, or null if there is none. */
     @Nullable
     String referer() {
         return refererEnd > agentEnd ? masked(text(agentEnd, refererEnd)) : null;

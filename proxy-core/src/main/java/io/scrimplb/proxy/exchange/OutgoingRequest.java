@@ -11,16 +11,19 @@ import io.scrimplb.proxy.http.RequestHead;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request as it is sent to an endpoint. Keeps the head and the first bytes of the body until a response begins, so that the
- * request can be sent to another endpoint. Used again for the next request.
+ * The request as it is sent to an endpoint. The head and the start of the body are buffered until the response begins,
+ * so that the request can be retried on another endpoint. Instances are reused.
  */
 public final class OutgoingRequest {
-    /** Bytes of the body to keep. Most calls are smaller and can be repeated when an endpoint refuses them (RFC 9113, 8.7). */
+    /**
+     * Maximum number of body bytes buffered for a retry. Most requests are smaller, and can be retried if an endpoint
+     * refuses them (RFC 9113, 8.7).
+     */
     private static final int KEPT_BYTES = 16 * 1024;
 
     private final MessageBody body = new MessageBody();
 
-    /** The head, then the kept part of the body. */
+    /** The request head followed by the buffered part of the body. */
     private final HeadBuffer first = new HeadBuffer();
 
     private BodyStart bodyStart = BodyStart.HARMLESS;
@@ -35,28 +38,30 @@ public final class OutgoingRequest {
     private long maxBytes;
 
     /**
-     * Prepares for the body that a head announces.
+     * Prepares to read the body declared by a request head.
      *
-     * @param framed whether to put a body of unknown length into chunks now. If not, it is forwarded as data, and the connection
-     *     adds chunks if it needs them
+     * @param framed true to chunk-encode a body of unknown length here; false to forward the raw data and leave any
+     *     chunking to the connection
      */
     public void begin(RequestHead head, boolean framed) {
         moreSent = false;
         maxBytes = Long.MAX_VALUE;
         kept = true;
         idempotent = head.idempotent();
-        // Only an HTTP/2 endpoint can say that it did not process a request.
+        // Buffer the body only if the request could be retried. That requires either an idempotent request or an HTTP/2
+        // endpoint, which can confirm that it has not processed a request.
         worthKeeping = !framed || idempotent;
         unframed = !framed && head.unknownLength();
         contentLength = head.lines.contentLength;
         bodyStart = contentLength > 0 && !head.unknownLength() ? BodyStart.UNKNOWN : BodyStart.HARMLESS;
         if (head.upgrade && head.hasBody()) {
-            // An upgrade request does not normally get "Connection: close". It needs one here, because the connection
-            // stays HTTP/1.1 if the endpoint refuses the upgrade.
+            // Force "Connection: close" for an upgrade request with a body. Otherwise an endpoint that refuses the
+            // upgrade might read the body as another HTTP/1.1 request.
             bodyStart = BodyStart.LIKE_A_REQUEST;
         }
         boolean unknownLength = head.lines.contentLength == HeaderLines.NO_LENGTH;
-        // HTTP/1.1 needs only the announced length. HTTP/2 also needs the end of the client's stream.
+        // For an HTTP/1.1 endpoint, a body with a Content-Length is complete after that many bytes. For an HTTP/2
+        // endpoint, the body is complete only when the client ends its stream.
         if (head.http2 && !head.endsStream && (unknownLength || !framed)) {
             body.untilEnd(framed, true);
         } else if (head.lines.chunked) {
@@ -68,20 +73,24 @@ public final class OutgoingRequest {
         }
     }
 
-    /** Applies what filters decided to the size of the body and to its trailer. Call after {@link #begin}. */
+    /** Applies the body size limit and trailer edits set by filters. Call after {@link #begin}. */
     void limit(RequestFacts facts) {
         maxBytes = facts.maxBodyBytes;
         body.editTrailers(facts.requestEdits);
     }
 
-    /** Looks at bytes of the body that have arrived, without consuming them. */
+    /** Inspects the start of the body without consuming it. */
     void inspect(ByteBuf in) {
         if (bodyStart == BodyStart.UNKNOWN) {
             bodyStart = BodyStart.of(in, contentLength);
         }
     }
 
-    /** Unless this is {@link BodyStart#HARMLESS} when the head is sent, an HTTP/1.1 endpoint must close the connection afterwards. */
+    /**
+     * Returns whether an endpoint could mistake the first bytes of the body for another request. Unless the result is
+     * {@link BodyStart#HARMLESS} when the head is sent, an HTTP/1.1 endpoint must close the connection after
+     * responding.
+     */
     public BodyStart bodyStart() {
         return bodyStart;
     }
@@ -98,7 +107,7 @@ public final class OutgoingRequest {
         return part;
     }
 
-    /** Buffer for the head. Call {@link #put} after writing it. */
+    /** Returns the buffer for the request head. Call {@link #put} after writing the head. */
     public HeadBuffer headBuffer() {
         return first;
     }
@@ -170,7 +179,7 @@ public final class OutgoingRequest {
         }
     }
 
-    /** The head in HTTP/1.1 form, then, from {@link #headLength} on, the kept part of the body. */
+    /** Returns the head in HTTP/1.1 format, followed at offset {@link #headLength} by the buffered part of the body. */
     public HeadBuffer first() {
         return first;
     }
@@ -179,22 +188,25 @@ public final class OutgoingRequest {
         return headLength;
     }
 
-    /** Bytes of heap for the head, the kept part of the body, and the trailer. */
+    /** Returns the heap used by the head, the buffered body and the trailers. */
     int keptBytes() {
         return first.array().length + body.trailerBytes();
     }
 
-    /** Whether the body has no known length and is forwarded as data. HTTP/1.1 has to put it into chunks. */
+    /**
+     * Returns whether the body has an unknown length and is forwarded without framing. An HTTP/1.1 connection must then
+     * chunk-encode it.
+     */
     public boolean unframed() {
         return unframed;
     }
 
-    /** Trailer lines of a complete body that is forwarded as data; else empty. */
+    /** Returns the trailer lines of a completed body that is forwarded without framing, otherwise an empty array. */
     public byte[] trailers() {
         return body.trailers();
     }
 
-    /** Bytes of the body's data that have been read from the client. Framing, padding and chunk extensions do not count. */
+    /** Returns the number of payload bytes read from the client, excluding framing, padding and chunk extensions. */
     long dataBytes() {
         return body.minimumSize() - body.remaining();
     }
@@ -204,36 +216,36 @@ public final class OutgoingRequest {
         return body.done();
     }
 
-    /** Whether the body lasts until the client's stream ends, which has not happened yet. */
+    /** Returns whether the body is delimited by the end of the client's stream, and that stream is still open. */
     boolean awaitsEnd() {
         return body.awaitsEnd();
     }
 
-    /** Whether the whole request has been read, and its method may be repeated. */
+    /** Returns whether the request is idempotent and has been read completely. */
     boolean repeatable() {
         return idempotent && done();
     }
 
     /**
-     * Whether the request can be sent to another endpoint.
+     * Returns whether the request can be retried on another endpoint.
      *
-     * @param untouched whether the endpoint certainly did not process it
+     * @param untouched whether the endpoint is known not to have processed it
      */
     boolean mayResend(boolean untouched) {
         return kept && (untouched || repeatable());
     }
 
-    /** Whether more of the body was sent after the first part. */
+    /** Returns whether more of the body has been sent than the bytes that arrived together with the head. */
     boolean moreSent() {
         return moreSent;
     }
 
-    /** When the end of the request was forwarded, as {@link System#nanoTime()}. */
+    /** Returns the {@link System#nanoTime()} at which the end of the request was forwarded. */
     long endNanos() {
         return endNanos;
     }
 
-    /** Frees the kept bytes. The request cannot be sent again. */
+    /** Frees the buffered bytes, after which the request cannot be retried. */
     void drop() {
         kept = false;
         first.clear();

@@ -9,27 +9,31 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one request wait if this machine has no free local port to connect to its endpoint. Other requests end soon, and free their
- * ports or leave idle connections. Belongs to one event loop. Used again for the next request.
+ * Retries a request's connection attempt when this machine has run out of local ports. Other requests will soon finish
+ * and either free a port or leave an idle connection. Instances are reused and are confined to one event loop.
  */
 final class PortShortage {
     private static final long PAUSE_MILLIS = 50;
 
     private final Loop loop;
 
-    /** The endpoint for which there was no free local port, and since when. */
+    /** The endpoint that could not be reached for lack of a local port, and the time of the first failure. */
     private @Nullable Endpoint endpoint;
 
     private long sinceNanos;
 
-    /** The pause before the next try. */
+    /** The scheduled retry. */
     private @Nullable Future<?> pause;
 
     PortShortage(Loop loop) {
         this.loop = loop;
     }
 
-    /** @param noLocalPort whether a missing port was the reason */
+    /**
+     * Records a failed connection attempt.
+     *
+     * @param noLocalPort whether the attempt failed because no local port was free
+     */
     void connectFailed(Endpoint to, boolean noLocalPort) {
         if (noLocalPort && endpoint == null) {
             endpoint = to;
@@ -39,15 +43,15 @@ final class PortShortage {
         }
     }
 
-    /** The request has got a connection, or is a new one. */
+    /** Clears the state when the request obtains a connection or a new request starts. */
     void forget() {
         endpoint = null;
     }
 
     /**
-     * Tries the endpoint again after a pause.
+     * Schedules a retry of the endpoint after a short delay.
      *
-     * @return false if no port was missing, or if that has lasted for the whole limit
+     * @return false if there is no port shortage, or if it has lasted longer than {@code limit}
      */
     boolean await(Duration limit, Consumer<Endpoint> tryAgain) {
         Endpoint wanted = endpoint;
@@ -63,7 +67,7 @@ final class PortShortage {
         return true;
     }
 
-    /** Ends the pause without another try. */
+    /** Cancels the scheduled retry. */
     void cancel() {
         Future<?> waiting = pause;
         pause = null;

@@ -14,7 +14,10 @@ import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Properties of a request that are needed after its head has been overwritten by the next one. Used again for each request. */
+/**
+ * The properties of a request that are needed until its exchange ends. They are copied from the parsed request head,
+ * which the event loop reuses for the next request. Instances are reused.
+ */
 public final class RequestFacts {
     private final byte[] requestId = new byte[RequestIds.MAX_FOREIGN_LENGTH];
     private int requestIdLength;
@@ -40,50 +43,63 @@ public final class RequestFacts {
     @Nullable
     ResponsePipeline stages;
 
-    /** Answers in place of an endpoint, set by filters; null for none. */
+    /** The responder that a filter chose instead of an endpoint, or null. */
     @Nullable
     Responder responder;
 
-    /** The application's pages for errors of the proxy, set by filters; null for none. */
+    /** The application's custom pages for proxy errors, or null if no filter has set any. */
     @Nullable
     ErrorPagesFilter errorPages;
 
-    /** The path and host that the application gets, set by filters; null for the client's. */
+    /** The path and host as rewritten by filters, or null if they are unchanged. */
     @Nullable
     RewrittenTarget rewritten;
 
     /**
-     * The check of the request's destination, which follows the filters of the route. It is null if no check is needed,
-     * or if the request has not got that far.
+     * The access check for the path that is actually served, which runs after the route's filters. Null if no check is
+     * needed, or if the request has not passed those filters yet.
      */
     @Nullable
     DestinationCheck destination;
 
-    /** Whether the request only asks where it would end up. It has skipped the filters, so no application may execute it. */
+    /**
+     * Whether the request only asks which path would be served after rewrites and index files. This kind of query skips
+     * the access filters, so it must never reach an application.
+     */
     boolean isQuestion;
 
-    /** Limit for the body, set by filters. */
+    /** The maximum body size, set by filters. */
     long maxBodyBytes;
 
-    /** Which requests of the application go to the access log, set by filters. */
+    /** Selects the requests that are written to the access log. Set by filters. */
     LogFilter logged = LogFilter.ALL;
 
-    /** Whether the request logs its connection in (NTLM, Negotiate), so that the connection must not serve other clients. */
+    /**
+     * Whether the request uses connection-based authentication (NTLM, Negotiate), so that its endpoint connection must
+     * not be shared.
+     */
     boolean connectionLogin;
 
-    /** The protocol that the client asks to switch to, as it wrote it; empty for none. */
+    /** The client's {@code Upgrade} value, or empty if no upgrade was requested. */
     String upgrade = "";
 
     /** Whether a parent in a tree of load balancers sent the request. */
     boolean fromParent;
 
-    /** The client that a trusted peer named, as text; null if the peer is not trusted. */
+    /** The client address reported by a trusted peer, as text, or null if the peer is not trusted. */
     byte @Nullable [] forwardedClient;
 
-    /** The only address to write into {@code X-Forwarded-For} of a trusted peer; null to add the peer to what it sent. */
+    /**
+     * The address that replaces a trusted peer's {@code X-Forwarded-For} list, or null to append the peer's address to
+     * the list.
+     */
     byte @Nullable [] treeClient;
 
-    /** Notes the request's client and its place in a tree. The top decides who the client is; the levels below don't know its trusted proxies. */
+    /**
+     * Records whether a parent load balancer sent the request, and which client address to pass on. In a tree of load
+     * balancers, the root determines that address, because only the root knows which proxies in front of it are
+     * trusted.
+     */
     void inTree(boolean sentByParent, Upstream to, InetAddress client, boolean trusted) {
         fromParent = sentByParent;
         if (trusted) {
@@ -92,7 +108,7 @@ public final class RequestFacts {
         }
     }
 
-    /** Bytes of heap for the parts whose size a client can choose. */
+    /** Returns the heap used by the fields whose size the client controls. */
     int keptBytes() {
         return upgrade.length()
                 + requestEdits.bytes()
@@ -101,7 +117,7 @@ public final class RequestFacts {
                 + (destination == null ? 0 : destination.keptBytes());
     }
 
-    /** Frees those parts when the exchange has ended. */
+    /** Releases the per-request data after the exchange has ended. */
     void drop() {
         if (stages != null) {
             stages.close();
@@ -121,7 +137,10 @@ public final class RequestFacts {
         return !upgrade.isEmpty();
     }
 
-    /** Whether the request logs its connection in (NTLM, Negotiate). That connection must not serve other clients. */
+    /**
+     * Returns whether the request uses connection-based authentication (NTLM, Negotiate). Its endpoint connection must
+     * then not be shared.
+     */
     public boolean logsIn() {
         return connectionLogin;
     }
@@ -130,7 +149,7 @@ public final class RequestFacts {
         modern = head.minorVersion == 1;
         keepAlive = head.keepAlive();
         isHead = head.methodIs("HEAD");
-        // HTTP/2 frames trailers separately, so every client can read them.
+        // HTTP/2 clients can always read trailers, so they need not ask for them.
         wantsTrailers = head.wantsTrailers || head.http2;
         expectsContinue = head.expectsContinue && head.hasBody();
         prefersJson = head.prefersJson();
@@ -147,7 +166,9 @@ public final class RequestFacts {
         requestIdLength = requestId(head, ids);
     }
 
-    /** Uses the client's request id if it is acceptable, else a new one. */
+    /**
+     * Stores the client's request ID if it is acceptable, or otherwise generates an ID. Returns the length of the ID.
+     */
     private int requestId(RequestHead head, RequestIds ids) {
         int line = head.requestIdLine;
         if (line >= 0) {
@@ -162,7 +183,7 @@ public final class RequestFacts {
         return RequestIds.LENGTH;
     }
 
-    /** Changes to the header of the application's final response; null for none. */
+    /** Returns the header edits for the application's final response, or null if there are none. */
     public @Nullable HeaderEdits responseEdits() {
         return responseEdits.count() == 0 ? null : responseEdits;
     }

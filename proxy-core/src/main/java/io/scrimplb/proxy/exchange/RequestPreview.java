@@ -31,8 +31,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the route of a request that nobody has sent, and what its filters would do. Takes the way of {@link FilterRunner}, with the same
- * router and filters, but counts nothing. Any thread; not thread-safe.
+ * Simulates the routing and filtering of a hypothetical request. It follows the same steps as {@link FilterRunner}, but
+ * updates no counters. It may be used on any thread, but is not thread-safe.
  */
 public final class RequestPreview extends ParsedRequest {
     private final Snapshot snapshot;
@@ -47,19 +47,19 @@ public final class RequestPreview extends ParsedRequest {
     private boolean hasResponder;
     private @Nullable RewrittenTarget rewritten;
 
-    // What the current filter has done.
+    // The effects of the current filter.
     private HeaderEdits requestEdits = HeaderEdits.ofRequest();
     private HeaderEdits responseEdits = HeaderEdits.ofResponse();
     private final List<String> otherEffects = new ArrayList<>();
     private @Nullable Runnable abandoned;
 
     /**
-     * What a filter would do.
+     * The simulated effects of one filter.
      *
-     * @param route whether it belongs to the route, and not to the listener
-     * @param reply with which it would end the request; null if it lets the request pass
-     * @param otherEffects what else it does, in words
-     * @param suspends whether the request would wait for something. What comes after that is not known
+     * @param route true for a route filter, false for a listener filter
+     * @param reply the reply that the filter would send, or null if it lets the request pass
+     * @param otherEffects descriptions of any other effects
+     * @param suspends whether the filter would suspend the request, in which case the later steps are unknown
      */
     public record PassedFilter(
             String name,
@@ -71,9 +71,9 @@ public final class RequestPreview extends ParsedRequest {
             boolean suspends) {}
 
     /**
-     * @param head a valid head
-     * @param peer who would send the request
-     * @param secure whether it would come over TLS
+     * @param head a valid request head
+     * @param peer the address of the hypothetical sender
+     * @param secure whether the request would arrive over TLS
      */
     public RequestPreview(
             Snapshot snapshot, ListenerHandle listener, RequestHead head, InetAddress peer, boolean secure) {
@@ -137,7 +137,7 @@ public final class RequestPreview extends ParsedRequest {
         LocalReply own = filter.preview(this);
         Runnable waiting = abandoned;
         if (waiting != null) {
-            // As if the client had gone.
+            // Cancel the suspended request as if the client had disconnected.
             waiting.run();
             own = null;
         }
@@ -147,17 +147,17 @@ public final class RequestPreview extends ParsedRequest {
         return own == null && waiting == null;
     }
 
-    /** The filters that the request would come to, in their order. */
+    /** Returns the filters that the request would reach, in order. */
     public List<PassedFilter> filters() {
         return filters;
     }
 
-    /** The route; null if there is none, or if a filter of the listener ends the request. */
+    /** Returns the route, or null if none matches or a listener filter ends the request. */
     public @Nullable Route route() {
         return route;
     }
 
-    /** The reply of the proxy itself; null if the request would go to the application. */
+    /** Returns the reply that the proxy would generate, or null if the request would be forwarded. */
     public @Nullable LocalReply reply() {
         return reply;
     }

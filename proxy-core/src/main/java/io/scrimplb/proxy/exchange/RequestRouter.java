@@ -51,8 +51,8 @@ final class RequestRouter {
     }
 
     /**
-     * Returns the route for a path that is not plain, provided that all its readings select the same route. For
-     * example, the application at {@code /public} must not get a path that it may read as {@code /admin}.
+     * Returns the route for an ambiguous path, provided that all its interpretations select the same route. For
+     * example, the application at {@code /public} must not receive a path that it might interpret as {@code /admin}.
      */
     private @Nullable Route matchAllReadings(RequestHead head, RouteTable routes) {
         Route found = match(head, head.path().decoded(), routes);
@@ -64,17 +64,20 @@ final class RequestRouter {
         return found;
     }
 
-    /** Whether the route of a request is one that a listener which redirects to https serves itself. */
+    /** Returns whether the request's route is exempt from the listener's redirect to HTTPS. */
     boolean findsPlainRoute(RequestHead head, ListenerHandle listener, Snapshot snapshot) {
         Route found = find(head, listener, snapshot);
         return found != null && found.plain();
     }
 
     /**
-     * Finds the route for one reading of the path, with a special rule for ACME challenges. Whoever answers those can
-     * obtain a certificate for the host, so a route for {@code /.well-known} does not get them. They go to a route for
-     * the challenge path itself, or else to the route for {@code /}. Challenge paths always come through this method,
-     * because a path that contains {@code /.} is never plain.
+     * Finds the route for one interpretation of the path.
+     *
+     * <p>ACME challenges skip a route for {@code /.well-known}, because its application could use them to obtain a
+     * certificate for the whole host. They go to a route for the challenge path itself, or else to the route for {@code
+     * /}.
+     *
+     * <p>Challenges always reach this method, because the router's fast path excludes any path containing {@code /.}.
      */
     private static @Nullable Route match(RequestHead head, String path, RouteTable routes) {
         Route found = routes.match(head, path);
@@ -88,7 +91,7 @@ final class RequestRouter {
         return found != null && found.upstream() == Upstream.NOBODY ? null : found;
     }
 
-    /** The reply to the last request that got no route. */
+    /** Returns the error reply for the last request that had no route. */
     LocalReply reply() {
         return reply;
     }

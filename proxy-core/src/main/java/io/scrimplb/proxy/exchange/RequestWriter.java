@@ -23,11 +23,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a request head for an endpoint: the client's header lines without the hop-by-hop ones, and the {@code X-Forwarded-*} lines
- * that tell the application about the client.
+ * Writes the request head that is sent to an endpoint. It copies the client's headers, except hop-by-hop headers, and
+ * adds the {@code X-Forwarded-*} headers.
  */
 public final class RequestWriter {
-    /** Named in the access logs of applications. */
+    /** Identifies health checks in the access logs of applications. */
     private static final String USER_AGENT = "scrimp-health-check";
 
     private static final TlsSession TLS = new TlsSession("TLSv1.3", "", null);
@@ -55,11 +55,11 @@ public final class RequestWriter {
     private RequestWriter() {}
 
     /**
-     * Writes the head.
+     * Writes the request head.
      *
-     * @param trusted whether to believe the request's forwarding headers
+     * @param trusted whether the request's forwarding headers are trusted
      * @param last whether the endpoint should close the connection after the response
-     * @param out is emptied first
+     * @param out the output buffer, which is cleared first
      */
     public static void write(
             RequestHead head, ClientPeer peer, boolean trusted, RequestFacts facts, boolean last, HeadBuffer out) {
@@ -134,7 +134,10 @@ public final class RequestWriter {
         out.put(head.bytes, head.pathStart, end);
     }
 
-    /** The host that the client asked for. A client of HTTP/1.0 may name none, and gets the address that it connected to. */
+    /**
+     * Writes a header containing the requested host. If an HTTP/1.0 client sent no host, the address that it connected
+     * to is used.
+     */
     private static void authorityLine(byte[] name, RequestHead head, ClientPeer peer, HeadBuffer out) {
         out.put(name);
         if (head.authorityEnd > head.authorityStart) {
@@ -145,7 +148,7 @@ public final class RequestWriter {
         out.crlf();
     }
 
-    /** Copies the lines that may pass. Copies neighbours together, which is faster. */
+    /** Copies the header lines that may be forwarded. Adjacent lines are copied in one operation for speed. */
     private static void copyLines(
             RequestHead head, boolean trusted, boolean withHost, @Nullable HeaderEdits edits, HeadBuffer out) {
         HeaderLines lines = head.lines;
@@ -172,7 +175,10 @@ public final class RequestWriter {
         }
     }
 
-    /** Some servers, such as Python's, close only if "close" is the whole value of the first {@code Connection} line. */
+    /**
+     * Writes the {@code Connection} header. The value "close" is never combined with other options, because some
+     * servers, such as Python's, would then not recognize it.
+     */
     private static void connection(RequestHead head, boolean last, HeadBuffer out) {
         if (head.wantsTrailers) {
             out.put(TE_TRAILERS);
@@ -198,9 +204,9 @@ public final class RequestWriter {
     }
 
     /**
-     * Adds the peer to the forwarding headers that it sent, and writes those that it left out.
+     * Appends a trusted peer's address to its forwarding headers, and adds any forwarding headers that are missing.
      *
-     * @param client replaces all addresses; null to keep them
+     * @param client an address that replaces the whole address list, or null to keep the list
      */
     private static void extendForwarding(RequestHead head, ClientPeer peer, byte @Nullable [] client, HeadBuffer out) {
         HeaderLines lines = head.lines;
@@ -246,12 +252,13 @@ public final class RequestWriter {
     }
 
     /**
-     * The head of a health check: a GET that ends its connection, with the same fields as a client's request. Any thread.
+     * Builds the head of a health check: a GET with {@code Connection: close} and the same headers as a forwarded
+     * request. May be called from any thread.
      *
-     * @param from the proxy's address, which stands for the client's
-     * @param filters those of the application; only their changes to the header apply
-     * @param keepsHost whether {@code host} counts even if a filter rewrites it
-     * @return null if path or host are not valid
+     * @param from the proxy's address, which is used as the client address
+     * @param filters the application's filters, of which only the header edits apply
+     * @param keepsHost whether to use {@code host} even if a filter rewrites it
+     * @return the head, or null if the path or host is invalid
      */
     public static byte @Nullable [] healthCheck(
             String path,

@@ -26,17 +26,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link Responder} the endpoint of an exchange. Like a socket, it never answers while the exchange calls it: the responder runs in
- * turns, each of which is a task of the event loop.
+ * Adapts a {@link Responder} to act as the endpoint of an exchange. The responder runs in separate event loop tasks,
+ * called turns. As with a real socket, the exchange therefore never gets a response while it is still inside a call to
+ * this stream.
  */
 public final class ResponderStream implements EndpointStream {
-    /** Bytes of the request that may wait for the responder before the client is slowed down. */
+    /** Maximum number of request bytes buffered for the responder before backpressure is applied to the client. */
     private static final int MAX_UNREAD_BYTES = 64 * 1024;
 
-    /** Bytes that a responder may write before the other connections of the loop are served. */
+    /** Number of bytes that a responder may write before it yields to other connections on the loop. */
     private static final int TURN_BYTES = 256 * 1024;
 
-    /** Heap for the objects of one header line of a {@link RequestInfo}. */
+    /** Estimated heap use per header of a {@link RequestInfo}. */
     private static final int HEADER_FOOTPRINT = 128;
 
     private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -57,7 +58,7 @@ public final class ResponderStream implements EndpointStream {
     private boolean clientReads = true;
     private long responderBytes;
 
-    // What the responder waits for.
+    // The responder's pending callbacks.
     private @Nullable Consumer<ByteBuffer> reader;
     private @Nullable Runnable writer;
     private @Nullable Runnable cleanup;
@@ -104,7 +105,10 @@ public final class ResponderStream implements EndpointStream {
         resources.loop().memory().enforce();
     }
 
-    /** Cleans up after the close, or plans a turn if what the responder waits for has come. */
+    /**
+     * Runs the responder's cleanup if the call has closed. Otherwise, schedules an event loop task if one of the
+     * responder's callbacks is ready to run.
+     */
     private void settle() {
         if (inTurn) {
             return;
@@ -118,7 +122,8 @@ public final class ResponderStream implements EndpointStream {
         } else if (!scheduled
                 && ((reader != null && isReadable()) || (writer != null && clientReads) || turnBytes >= TURN_BYTES)) {
             scheduled = true;
-            // Netty polls the sockets before it runs a scheduled task.
+            // Use schedule() so that other connections are not starved. Netty polls the sockets before it runs a
+            // scheduled task.
             resources.loop().executor().schedule(() -> turn(this::runCallbacks), 0, TimeUnit.NANOSECONDS);
         }
     }
@@ -236,7 +241,7 @@ public final class ResponderStream implements EndpointStream {
         settle();
     }
 
-    /** Always, so the exchange never looks for another endpoint. */
+    /** Always returns true, so that the exchange never retries on another endpoint. */
     @Override
     public boolean answering() {
         return true;
@@ -257,7 +262,7 @@ public final class ResponderStream implements EndpointStream {
         throw new IllegalStateException("a responder is not an endpoint of an upstream");
     }
 
-    /** The responder's side. */
+    /** The view of this stream that is passed to the responder. */
     private final class ResponderCall implements Responder.Call {
         @Override
         public RequestInfo request() {
@@ -313,7 +318,7 @@ public final class ResponderStream implements EndpointStream {
                 }
                 forward(part);
             } catch (MalformedBodyException e) {
-                // Only chunks can be malformed, and a responder writes none.
+                // Cannot happen: only a chunked body can be malformed, and responders do not write chunked encoding.
                 throw new IllegalStateException(e);
             } finally {
                 copy.release();

@@ -8,17 +8,23 @@ import io.scrimplb.proxy.upstream.Attempt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which level of a tree of load balancers repeats a request: the lowest that can. Has both sides, since a level in the
- * middle is a child and a parent. Belongs to one event loop. Used again for the next request.
+ * Decides whether a child load balancer retries a request itself or hands it back to its parent. The lowest level of
+ * the tree that can retry does so. This class implements both sides, because a load balancer can be both a child and a
+ * parent.
+ *
+ * <p>Instances are reused and are confined to one event loop.
  */
 final class TreeRetryPolicy {
     private final Attempt attempt;
     private final OutgoingRequest request;
 
-    /** Whether a parent sent the request, and may send it elsewhere. */
+    /** Whether the request came from a parent, which may retry it elsewhere. */
     private boolean fromParent;
 
-    /** Whether the parent surely can do that, because it needs no body for it. */
+    /**
+     * Whether the request came from a parent load balancer and has no body. The parent can always resend such a
+     * request.
+     */
     private boolean parentCanResend;
 
     TreeRetryPolicy(Attempt attempt, OutgoingRequest request) {
@@ -32,9 +38,13 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Returns whether the request should go back to the parent, which may know another child, instead of waiting here
-     * for an endpoint. It waits here if the endpoints are merely full or held. It also stays here after an endpoint has
-     * dropped it, because the parent would not count that attempt.
+     * Returns whether a request with no available endpoint should be handed back to the parent load balancer, which can
+     * try another child.
+     *
+     * <p>Returns false if the endpoints are only full, paused or asleep, so that the request is queued here.
+     *
+     * <p>Also returns false if an endpoint received the request but did not respond. The parent would not know that the
+     * request may already have been processed.
      */
     boolean waitsAtParent() {
         return parentCanResend
@@ -44,7 +54,11 @@ final class TreeRetryPolicy {
                 && attempt.mayHelpToWait();
     }
 
-    /** The reply for a failure. It lets a parent try another child, unless the request was repeated here already. */
+    /**
+     * Returns the error reply for a failed request. If the request came from a parent load balancer, a header is added
+     * that lets the parent try another child. The header is omitted if an endpoint received the request and this load
+     * balancer has already retried it.
+     */
     LocalReply reply(LocalReply failure) {
         if (!fromParent) {
             return failure;
@@ -56,17 +70,18 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Looks at the head of a response for a request that a child gives back.
+     * Checks whether a response indicates that a child declined the request.
      *
-     * @param edits of the response, after those of all filters
-     * @return null unless the request should go to another endpoint
+     * @param edits the response header edits, to which all filters have already contributed
+     * @return the reason if the request should be retried on another endpoint, otherwise null
      */
     @Nullable
     DeclineReason read(ResponseHead head, HeaderEdits edits) {
         Endpoint endpoint = attempt.endpoint();
         DeclineReason reason = endpoint != null && endpoint.isChild() ? DeclineReason.of(head) : null;
         if (reason != null || fromParent) {
-            // Neither an application nor its filters may speak for this level.
+            // Remove the header that tells a parent load balancer to retry the request, so that neither an application
+            // nor its filters can forge it.
             edits.put(DeclineReason.REMOVAL);
         }
         return reason != null && request.mayResend(reason != DeclineReason.UNANSWERED) ? reason : null;

@@ -9,13 +9,16 @@ import java.net.InetAddress;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Continues an exchange after a 101 response: bytes pass unchanged between client and endpoint. Counts them as they pass, and logs them at the end. */
+/**
+ * Continues an exchange after a 101 response, when bytes pass unchanged between client and endpoint. It counts the
+ * bytes, and writes the access log entry when the connection ends.
+ */
 final class UpgradedExchange implements ByteRelay.Events {
     private final ClientStream client;
     private final Attempt attempt;
     private final ExchangeRecord accounting;
 
-    /** The upgraded connection ends the attempt and the record. */
+    /** Takes over responsibility for ending the attempt and the record. */
     UpgradedExchange(ClientStream client, Attempt attempt, ExchangeRecord accounting) {
         this.client = client;
         this.attempt = attempt;
@@ -32,7 +35,8 @@ final class UpgradedExchange implements ByteRelay.Events {
         if (facts.isQuestion || !facts.askedFor(head)) {
             return "an upgrade that the client did not request";
         }
-        // The rest of the body would come before the first bytes of the new protocol (RFC 9110, 7.8).
+        // Protocols can be switched only after the whole request has been sent, because the request body must precede
+        // the first bytes of the new protocol (RFC 9110, 7.8).
         return requestSent ? null : "an upgrade before the end of the request";
     }
 

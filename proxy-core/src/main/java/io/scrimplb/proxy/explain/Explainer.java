@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Follows a request that nobody has sent through one snapshot, step by step. Any thread. */
+/** Traces a hypothetical request through a snapshot, step by step. May be used from any thread. */
 public final class Explainer {
     private final Snapshot snapshot;
     private final OpenListeners listeners;
@@ -38,7 +38,10 @@ public final class Explainer {
         this.listeners = new OpenListeners(snapshot, bound, udp);
     }
 
-    /** Explains what would happen to a request now. Takes some milliseconds, or some ten if there are very many endpoints. */
+    /**
+     * Explains how a request would be handled now. This takes a few milliseconds, or tens of milliseconds with very
+     * many endpoints.
+     */
     public Explanation explain(HypotheticalRequest request, UnaryOperator<String> labels) {
         ExplanationBuilder steps = new ExplanationBuilder(request, labels);
         OpenListeners.Open open = listeners.at(request);
@@ -75,7 +78,7 @@ public final class Explainer {
                 List.of("'scrimp bans " + client.getHostAddress() + "' shows the ban, and 'scrimp unban' lifts it."));
     }
 
-    /** A connection whose bytes are not read. */
+    /** Explains a connection that is relayed without being parsed. */
     private static void relay(
             Upstream upstream, @Nullable String host, HypotheticalRequest request, ExplanationBuilder steps) {
         if (!upstream.admits(request.client(), host)) {
@@ -111,7 +114,11 @@ public final class Explainer {
         route(request, open, steps);
     }
 
-    /** @return whether a request follows */
+    /**
+     * Explains the TLS handshake.
+     *
+     * @return whether the proxy would go on to read an HTTP request
+     */
     private boolean shakeHands(HypotheticalRequest request, ListenerHandle listener, ExplanationBuilder steps) {
         ClientHello hello = ClientHello.ofBrowser(request.host());
         Upstream undecrypted = snapshot.passthrough(listener, hello.serverName());

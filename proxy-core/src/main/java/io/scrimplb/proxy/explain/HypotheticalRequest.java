@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A request that nobody has sent.
+ * A request whose handling is simulated without sending it.
  *
- * @param scheme {@code http}, {@code https}, {@code tcp} for a connection that is relayed as it is, or {@code udp} for a flow
- * @param host name or address, an IPv6 address in brackets
+ * @param scheme {@code http}, {@code https}, {@code tcp} for a relayed connection, or {@code udp} for a flow
+ * @param host a host name or address, with IPv6 addresses in brackets
  * @param port 1 to 65535
- * @param target path and query as a client sends them; begins with a slash
- * @param method such as {@code GET}
- * @param headers lines such as {@code Cookie: a=b}, without {@code Host}
- * @param client who would send it
+ * @param target the path and query as a client would send them, starting with a slash
+ * @param method the HTTP method, such as {@code GET}
+ * @param headers header lines such as {@code Cookie: a=b}, excluding {@code Host}
+ * @param client the address of the simulated client
  */
 public record HypotheticalRequest(
         String scheme, String host, int port, String target, String method, List<String> headers, InetAddress client) {
@@ -44,10 +44,11 @@ public record HypotheticalRequest(
     }
 
     /**
-     * A request for a URL, which may have characters that browsers convert.
+     * Creates a request from a URL, encoding special characters as a browser would.
      *
-     * @param url without a scheme, {@code http} is assumed, as curl does. {@code tcp} and {@code udp} need a port
-     * @throws IllegalArgumentException if something is not valid; the message says what
+     * @param url the URL; the scheme defaults to {@code http} as in curl, and {@code tcp} and {@code udp} require a
+     *     port
+     * @throws IllegalArgumentException if an argument is invalid
      */
     public static HypotheticalRequest of(String url, String method, List<String> headers, InetAddress client) {
         int colon = url.indexOf("://");
@@ -76,7 +77,10 @@ public record HypotheticalRequest(
                 client);
     }
 
-    /** Encodes names beyond ASCII, as browsers do. The proxy decides about what is no name. */
+    /**
+     * Converts an internationalized host name to ASCII, as browsers do. An invalid name is returned unchanged for the
+     * proxy to validate.
+     */
     private static String ascii(String host) {
         try {
             return host.startsWith("[") ? host : IDN.toASCII(host);
@@ -85,7 +89,7 @@ public record HypotheticalRequest(
         }
     }
 
-    /** Encodes blanks and everything beyond ASCII, as browsers do. */
+    /** Percent-encodes whitespace and non-ASCII characters, as browsers do. */
     private static String encoded(String target) {
         StringBuilder encoded = new StringBuilder();
         for (byte b : target.getBytes(StandardCharsets.UTF_8)) {
@@ -113,12 +117,12 @@ public record HypotheticalRequest(
         };
     }
 
-    /** Scheme, host and, if it is not the usual one, the port. */
+    /** Formats an origin, omitting the port if it is the scheme's default. */
     static String origin(String scheme, String host, int port) {
         return scheme + "://" + host + (port == defaultPort(scheme) ? "" : ":" + port);
     }
 
-    /** The same request for another scheme and port. */
+    /** Returns a copy with a different scheme and port. */
     HypotheticalRequest at(String otherScheme, int otherPort) {
         return new HypotheticalRequest(otherScheme, host, otherPort, target, method, headers, client);
     }
@@ -127,12 +131,12 @@ public record HypotheticalRequest(
         return scheme.equals("udp");
     }
 
-    /** The URL in its full form. */
+    /** Returns the full URL. */
     public String url() {
         return origin(scheme, host, port) + (scheme.startsWith("http") ? target : "");
     }
 
-    /** The head as an HTTP/1.1 client would send it. */
+    /** Returns the request head as an HTTP/1.1 client would send it. */
     String head() {
         String authority = host + (port == defaultPort(scheme) ? "" : ":" + port);
         StringBuilder head = new StringBuilder(method + " " + target + " HTTP/1.1\r\nHost: " + authority + "\r\n");

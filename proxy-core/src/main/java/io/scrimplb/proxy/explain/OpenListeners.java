@@ -22,7 +22,7 @@ final class OpenListeners {
     private final Snapshot snapshot;
     private final List<Open> open;
 
-    /** @param address where it is bound */
+    /** @param address the address to which the listener is bound */
     record Open(ListenerHandle handle, InetSocketAddress address, String protocol) {}
 
     OpenListeners(Snapshot snapshot, Map<String, InetSocketAddress> bound, Set<String> udp) {
@@ -41,8 +41,8 @@ final class OpenListeners {
     }
 
     /**
-     * The listener that gets the connection; null if there is none. If several have the port, each at its own address, takes the one at the
-     * address in the URL, else the first.
+     * Returns the listener that would accept the connection, or null if there is none. If several listeners use the
+     * port, this is the listener bound to the address in the URL, or else the first.
      */
     @Nullable
     Open at(HypotheticalRequest request) {
@@ -61,7 +61,7 @@ final class OpenListeners {
         return address.getHostAddress().equals(host.startsWith("[") ? host.substring(1, host.length() - 1) : host);
     }
 
-    /** Other listeners that would forward the request, as advice. */
+    /** Returns hints about other listeners that would forward the request. */
     List<String> elsewhere(HypotheticalRequest request) {
         List<String> advice = new ArrayList<>();
         for (Open one : open) {

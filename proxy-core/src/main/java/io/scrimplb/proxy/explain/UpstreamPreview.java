@@ -31,18 +31,24 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * Finds out how an upstream would spread many requests like one that nobody has sent. Lets a copy of the balancer choose that often, so the
- * shares are those of the real policy, whatever it is. Any thread; not thread-safe.
+ * Estimates how an upstream would distribute a hypothetical request. It samples a copy of the balancer many times, so
+ * the result reflects the actual policy. It may be used on any thread, but is not thread-safe.
  */
 final class UpstreamPreview {
     private static final String FEWEST = "the endpoint with the fewest requests in flight relative to its weight";
 
-    /** The error of a share is then 1 % at most in 19 of 20 cases. */
+    /**
+     * Number of simulated selections. With this many, the estimated fraction of requests for each endpoint is accurate
+     * to within 1% at 95% confidence.
+     */
     private static final int CHOICES = 10_000;
 
     private static final int LEAST_CHOICES = 1_000;
 
-    /** Some policies look at every endpoint for each choice. So many looks take some ten milliseconds. */
+    /**
+     * Limits the work of a preview, measured as simulated selections times endpoints, because some policies scan every
+     * endpoint for each selection. A preview at this limit takes tens of milliseconds.
+     */
     private static final int MAX_LOOKS = 4_000_000;
 
     private final Upstream upstream;
@@ -74,7 +80,7 @@ final class UpstreamPreview {
         for (int i = 0; i < choices; i++) {
             Endpoint next = EndpointChoice.of(upstream, pick, true);
             if (next == null) {
-                // It depends on the endpoints, and not on chance, whether there is one.
+                // Stop sampling. No endpoint is available, so every further sample would fail too.
                 return;
             }
             chosen.merge(next, 1, Integer::sum);
@@ -87,7 +93,7 @@ final class UpstreamPreview {
         return chosen.isEmpty();
     }
 
-    /** Whether the request may wait for an endpoint, and gets a place in the queue. */
+    /** Returns whether the request may wait for an endpoint and the queue has room for it. */
     boolean mayWait() {
         int places = EndpointChoice.awaitsRelease(upstream, pick)
                 ? QueueSpec.MAX_HELD
@@ -96,12 +102,12 @@ final class UpstreamPreview {
                 && upstream.queue().size() < places;
     }
 
-    /** Whether an endpoint could take the request if it did not have so many others. */
+    /** Returns whether the request is blocked by an endpoint's concurrency limit. */
     boolean isFull() {
         return queues || upstream.endpoints().stream().anyMatch(pick::isFull);
     }
 
-    /** The endpoints that get a share of such requests. */
+    /** Returns the endpoints that were selected in at least one sample. */
     List<Endpoint> chosen() {
         return upstream.endpoints().stream().filter(chosen::containsKey).toList();
     }
@@ -133,7 +139,7 @@ final class UpstreamPreview {
                 endpoints);
     }
 
-    /** @param best standing of the best endpoint */
+    /** @param best the highest standing that any of the upstream's endpoints has for this request */
     private EndpointStep step(Endpoint endpoint, Standing best) {
         boolean candidate = !mustWait()
                 && ((pick.standing(endpoint) == best && endpoint.weight() > 0 && !isOtherVersion(endpoint))
@@ -154,12 +160,12 @@ final class UpstreamPreview {
                 objections(endpoint));
     }
 
-    /** Whether such requests go to endpoints of other versions. */
+    /** Returns whether the request would go to a version other than this endpoint's. */
     private boolean isOtherVersion(Endpoint endpoint) {
         return !mustWait() && upstream.balancer().usesVersions() && !chosenVersions.contains(endpoint.version());
     }
 
-    /** Whether the endpoint lets requests wait, and another one gets them instead. */
+    /** Returns whether the endpoint is skipped because it has stalled requests. */
     private boolean isPassedOver(Endpoint endpoint) {
         return endpoint.state().health().stall().isStalled() && !chosen.containsKey(endpoint);
     }
@@ -214,8 +220,8 @@ final class UpstreamPreview {
     }
 
     /**
-     * @param cookie name of the cookie that would keep a client on its endpoint
-     * @param rating how the policy rates any of the endpoints now
+     * @param cookie the name of the sticky cookie
+     * @param rating the current rating of an arbitrary endpoint
      */
     private static String describePolicy(
             BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {

@@ -1,6 +1,6 @@
 /**
- * Tells people what happens to a request, and why. Asks the same objects as a real request does and changes none of them. Start with
- * {@link io.scrimplb.proxy.explain.Explainer}.
+ * Explains how a request would be handled, and why. It consults the same objects as a real request, without modifying
+ * them. Start with {@link io.scrimplb.proxy.explain.Explainer}.
  */
 @NullMarked
 package io.scrimplb.proxy.explain;

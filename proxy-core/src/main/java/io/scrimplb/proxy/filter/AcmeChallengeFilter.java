@@ -6,11 +6,11 @@ import io.scrimplb.proxy.tls.CertificateTable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers HTTP-01 challenges (RFC 8555, 8.3), with which a certificate authority checks that somebody controls a name. Requests with an
- * unknown token go on, since an application may get its own certificates.
+ * Answers the HTTP-01 challenges (RFC 8555, 8.3) with which a CA verifies control of a domain. Requests with an unknown
+ * token are passed on, since an application may obtain its own certificates.
  */
 public final class AcmeChallengeFilter implements RequestFilter {
-    /** Where the authority looks. */
+    /** The path prefix under which the CA requests challenges. */
     public static final String PATH = "/.well-known/acme-challenge";
 
     private final CertificateTable certificates;
@@ -31,7 +31,7 @@ public final class AcmeChallengeFilter implements RequestFilter {
             return null;
         }
         int tokenStart = head.pathStart + PATH.length() + 1;
-        // Compares the path as the client wrote it, since authorities write it in only one way.
+        // Compare the raw path, since CAs always send it in canonical form.
         if (tokenStart >= head.pathEnd || !head.text(head.pathStart, tokenStart).equals(PATH + '/')) {
             return null;
         }

@@ -7,7 +7,10 @@ import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses clients by their network: those outside for {@code allow}, those inside for {@code deny}. */
+/**
+ * Rejects clients by address. {@code allow} rejects clients outside the given networks, and {@code deny} rejects
+ * clients inside them.
+ */
 final class AllowFilter implements RequestFilter {
     private static final LocalReply REFUSAL =
             new LocalReply(403, ErrorCause.NOT_ALLOWED, "your address is not allowed to access this application", 0);

@@ -4,9 +4,10 @@ import io.scrimplb.proxy.http.LocalReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses large request bodies with 413: at once if their length is announced, else when they exceed the limit.
+ * Rejects oversized request bodies with 413. A body with a declared length is rejected immediately, and any other body
+ * once it exceeds the limit.
  *
- * @param bytes 1 to 2^40
+ * @param bytes the limit, from 1 to 2^40
  */
 public record BodyLimitFilter(long bytes) implements RequestFilter {
     private static final long MAX_BYTES = 1L << 40;

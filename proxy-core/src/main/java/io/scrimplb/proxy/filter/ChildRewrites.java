@@ -17,23 +17,27 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Tells a parent in a tree of load balancers which path prefixes are rewritten below it.
+ * Tells a parent load balancer which path prefixes its descendants rewrite.
  *
- * <p>Suppose that a parent protects {@code /shop/admin}, and its child rewrites {@code /shop} to {@code /}. The protected page is then
- * {@code /admin} of the application, and the parent has to protect every other way to that page too. So each child announces the
- * replacements of its own level and of the levels below it, and the parent treats them like its own rewrites.
+ * <p>Suppose that a parent protects {@code /shop/admin}, and its child rewrites {@code /shop} to {@code /}. The
+ * application then sees the protected page as {@code /admin}. The parent must also protect every other URL that leads
+ * to that page. Each child therefore announces its own rewrites and those of the load balancers below it. The parent
+ * treats them like its own rewrites.
  */
 public final class ChildRewrites {
-    /** Number of replaced prefixes that a parent follows for one application. With more, it cannot protect single paths. */
+    /**
+     * Maximum number of path prefix rewrites per application that a parent load balancer accepts from its children. If
+     * there are more, the parent no longer knows every URL that leads to a path, so it cannot restrict access by path.
+     */
     public static final int MAX_PREFIXES = 30;
 
     private ChildRewrites() {}
 
     /**
-     * Returns what a child announces to its parents about an application.
+     * Returns the rewrites that a child announces to its parents for an application.
      *
-     * @param maxChars the most characters that the two paths of a replacement may have together
-     * @return at most {@link #MAX_PREFIXES} replacements; empty if no request can end up at another path
+     * @param maxChars the maximum combined length of a replacement's two paths
+     * @return at most {@link #MAX_PREFIXES} replacements; empty if the application never changes a path
      */
     public static Optional<Rewrites> describe(UpstreamSpec application, int maxChars) {
         boolean rewritesPaths = application.filters().stream()
@@ -42,7 +46,8 @@ public final class ChildRewrites {
         boolean changesBelow = application.endpoints().stream()
                 .flatMap(endpoint -> endpoint.content().stream())
                 .anyMatch(LocalContent::mayChangePath);
-        // Without an endpoint, the child answers all requests itself.
+        // There is nothing to announce if no path is changed, or if the application has no endpoint that a rewritten
+        // request could reach.
         if (!(rewritesPaths || changesBelow) || application.endpoints().isEmpty()) {
             return Optional.empty();
         }
@@ -54,8 +59,8 @@ public final class ChildRewrites {
     }
 
     /**
-     * Returns the replacements that the children among the endpoints have announced, and the result of applying each of them after a
-     * rewrite of this level.
+     * Returns the path prefix replacements announced by the endpoints that are child load balancers. A request can be
+     * rewritten here first and then again by a child, so the result also includes each such combination.
      */
     static Rewrites below(List<FilterSpec> filters, List<EndpointSpec> endpoints) {
         List<Replacement> all = new ArrayList<>();
@@ -86,7 +91,7 @@ public final class ChildRewrites {
         });
     }
 
-    /** The effect of one replacement followed by another at a lower level; empty if no path passes through both. */
+    /** Composes a replacement with a replacement at a lower level. The result is empty if no path matches both. */
     private static Stream<Replacement> combine(Replacement first, Replacement next) {
         String produced = RequestPath.bare(first.to());
         String expected = RequestPath.bare(next.from());
@@ -105,7 +110,10 @@ public final class ChildRewrites {
         return rest.isEmpty() ? prefix : RequestPath.bare(prefix) + rest;
     }
 
-    /** Keeps the replacements that are within the limits. The result is incomplete if any is dropped. */
+    /**
+     * Drops the replacements that exceed the limits on length or number. If any are dropped, the result is marked as
+     * incomplete.
+     */
     private static Rewrites limited(Stream<Replacement> replacements, boolean complete, int maxChars) {
         List<Replacement> all = replacements.distinct().limit(MAX_PREFIXES + 1).toList();
         List<Replacement> kept = all.stream()
@@ -116,9 +124,9 @@ public final class ChildRewrites {
     }
 
     /**
-     * Converts replacements to the form in which conditions follow them.
+     * Compiles replacements into the form used by conditional filters.
      *
-     * @throws IllegalArgumentException if a path is not valid
+     * @throws IllegalArgumentException if a path is invalid
      */
     static List<ConditionalFilter.PrefixRewrite> compile(Rewrites below) {
         List<ConditionalFilter.PrefixRewrite> rewrites = new ArrayList<>();

@@ -10,8 +10,8 @@ import io.scrimplb.proxy.tls.ClientTrust;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out a {@link ClientCertificateSpec}. It judges every request by the certificate of its connection, so it does not matter for which
- * host the connection or its TLS session was made.
+ * Implements a {@link ClientCertificateSpec}. The connection's certificate is checked on every request, so the check
+ * cannot be bypassed with a connection or TLS session established for another host.
  */
 final class ClientCertificateFilter implements RequestFilter {
     private static final LocalReply CLEAR_TEXT = refusal("this application requires https and a client certificate");
@@ -52,8 +52,8 @@ final class ClientCertificateFilter implements RequestFilter {
         RequestHead head = request.head();
         ClientCertificate shown = request.clientCertificate();
         if (shown == null || !shown.isFor(head.text(head.hostStart, head.hostEnd))) {
-            // The connection is for another host, or older than this filter. The client repeats the request on a new
-            // one.
+            // The TLS handshake did not ask for a certificate for this host: the connection was opened for another
+            // host, or before this filter existed. Send a 421, so that the client retries on a new connection.
             request.retireConnection();
             return LocalReply.MISDIRECTED;
         }

@@ -12,34 +12,43 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * The token buckets of all rate limits of a proxy. Each tenant has a table of its own, so that it cannot push out the clients of
- * others. The main table takes 1 MiB and a tenant's 128 KiB, while a limit uses it. Any thread, except {@link #newLimit} and {@link #use}.
+ * Holds the token buckets for all rate limits of a proxy. All methods except {@link #newLimit} and {@link #use} may be
+ * called from any thread.
  *
- * <p>Load balancers share their limits as a global token bucket (Raghavan et al., 'Cloud Control with Distributed Rate Limiting', 2007,
- * section 3.1). Each has a bucket that fills at the full rate, and takes from it also what the others {@linkplain #report report}. Unlike
- * there, reports carry counts and not estimated rates, and a bucket can be in debt. So what passes before a report has arrived is made up
- * for later, also at low rates.
+ * <p>Each tenant has its own table of buckets, so that it cannot evict other tenants' clients. While in use, the main
+ * table takes 1 MiB and a tenant's table 128 KiB.
+ *
+ * <p>Load balancers enforce a limit together. Each refills its bucket at the full rate, and deducts both its own
+ * requests and those that its peers {@linkplain #report report}. If too many requests are admitted before a report
+ * arrives, the bucket goes negative and the client has to wait longer.
+ *
+ * <p>This is the global token bucket of Raghavan et al. ('Cloud Control with Distributed Rate Limiting', 2007, section
+ * 3.1). Unlike the paper, it reports counts instead of estimated rates and allows negative buckets, so it also works at
+ * low rates.
  */
 public final class ClientRates {
     /** Time between two calls of {@link #report}. */
     public static final Duration REPORT_PERIOD = Duration.ofMillis(100);
 
-    /** Clients in a report. Tenants share half of them. */
+    /** Maximum number of clients per report. All tenants together may use half of the entries. */
     public static final int MAX_REPORTED = 1024;
 
-    /** Clients that can be limited at the same time. With more, those that sent least are forgotten. */
+    /** Maximum number of clients tracked at once. Beyond this, the least active clients are evicted. */
     private static final int CLIENTS = 65_536;
 
     private static final int CLIENTS_OF_TENANT = 8_192;
 
-    /** One in so many clients of a table can wait for a report. */
+    /**
+     * Limits the backlog of usage that has not yet been reported to other load balancers. A table's backlog holds at
+     * most {@code buckets / UNREPORTED_PART} clients.
+     */
     private static final int UNREPORTED_PART = 16;
 
     /**
-     * Requests that a load balancer has let pass.
+     * The number of a client's requests that a load balancer has admitted.
      *
-     * @param limit hash of the application and its rate limit
-     * @param client hash of the client's address or header, with the secret
+     * @param limit a hash of the application and its rate limit
+     * @param client a keyed hash of the client's address or header
      */
     public record Usage(long limit, long client, int requests) {}
 
@@ -48,7 +57,10 @@ public final class ClientRates {
 
     private record InForce(Map<Long, RateLimit> limits, List<Table> tables) {}
 
-    /** The limits hold the tables, so a table goes with its last limit. */
+    /**
+     * The token bucket tables by tenant. Only the rate limits hold strong references, so a table is garbage collected
+     * once no rate limit uses it.
+     */
     private final Map<String, WeakReference<Table>> tables = new HashMap<>();
 
     private volatile SecretHash hash = new SecretHash(new SplittableRandom());
@@ -57,10 +69,10 @@ public final class ClientRates {
     private volatile int others;
 
     /**
-     * Prepares for sharing. Call it before the first limit is made.
+     * Enables sharing with other load balancers. Must be called before the first limit is created.
      *
-     * @param secret 16 bytes or more, the same at all load balancers
-     * @param listener runs when {@link #hasLimits} has changed; must not block
+     * @param secret at least 16 bytes, identical on all load balancers
+     * @param listener called when {@link #hasLimits} changes; must not block
      */
     public void share(byte[] secret, Runnable listener) {
         ByteBuffer key = ByteBuffer.wrap(secret);
@@ -68,7 +80,7 @@ public final class ClientRates {
         changed = listener;
     }
 
-    /** Sets the number of other load balancers. With none, nothing is noted for reports. */
+    /** Sets the number of other load balancers. If it is 0, no usage is collected for reports. */
     public void others(int count) {
         others = count;
     }
@@ -78,8 +90,8 @@ public final class ClientRates {
     }
 
     /**
-     * @param place tells this limit from equal ones, in the same way at all load balancers
-     * @throws IllegalArgumentException if the spec is not valid
+     * @param place distinguishes this limit from identical limits; must be the same on all load balancers
+     * @throws IllegalArgumentException if the spec is invalid
      */
     public RateLimit newLimit(String place, RateLimitSpec spec) {
         return new RateLimit(place, spec, this, hash);
@@ -116,7 +128,9 @@ public final class ClientRates {
         return !inForce.limits().isEmpty();
     }
 
-    /** Takes what the other load balancers have not heard of, {@link #MAX_REPORTED} clients at most. One thread at a time. */
+    /**
+     * Removes and returns the unreported usage of up to {@link #MAX_REPORTED} clients. Must not be called concurrently.
+     */
     public List<Usage> report() {
         record Waiting(UnreportedUsage usage, int clients) {}
         List<Table> all = inForce.tables();
@@ -127,7 +141,8 @@ public final class ClientRates {
                 .sorted(Comparator.comparingInt(Waiting::clients))
                 .toList();
         List<Usage> report = new ArrayList<>();
-        // Equal shares. The small ones come first, and leave to the others what they do not need.
+        // Give each tenant an equal share of the space in the report. Tenants with fewer clients go first, so that
+        // their unused space passes to the remaining tenants.
         for (int i = 0; i < tenants.size(); i++) {
             report.addAll(tenants.get(i).usage().take((MAX_REPORTED / 2 - report.size()) / (tenants.size() - i)));
         }
@@ -140,9 +155,9 @@ public final class ClientRates {
     }
 
     /**
-     * Counts the report of another load balancer. Ignores limits that are not in force here.
+     * Deducts the usage reported by another load balancer. Limits that are not active here are ignored.
      *
-     * @param nowNanos {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public void charge(List<Usage> report, long nowNanos) {
         Map<Long, RateLimit> limits = inForce.limits();

@@ -40,17 +40,19 @@ final class ConditionMatcher {
     /** How strictly a request is compared with the condition. */
     enum Reading {
         /**
-         * Also matches spellings that some applications treat as equivalent, such as another case. Used for the
-         * {@code when} of a protecting filter.
+         * Also matches spellings that some applications treat as equivalent, such as upper and lower case. Used for the
+         * {@code when} condition of a filter that protects the application.
          */
         BROAD,
         /**
-         * Does not match such spellings. Used for the {@code when} of other filters, so that a redirect from {@code /a}
-         * to {@code /a/} does not match its own target.
+         * Matches a path only as it is spelled, including case and any trailing slash. Used for the {@code when}
+         * condition of filters that do not restrict access. With looser matching, a redirect from {@code /a} to {@code
+         * /a/} would loop.
          */
         LITERAL,
         /**
-         * Matches only if every application would agree. Used for {@code unless}, which exempts requests from a filter.
+         * Matches only if every possible interpretation of the request meets the condition. Used for {@code unless},
+         * which exempts requests from a filter.
          */
         NARROW
     }
@@ -154,8 +156,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * Compares one {@linkplain RequestPath#anyReading reading} of a path with the prefixes and exact paths. Returns the
-     * configuration key that does not match, or null if both match.
+     * Compares one {@linkplain RequestPath#anyReading interpretation} of a path with the condition's prefixes and exact
+     * paths. Returns the configuration key that does not match, or null if both match.
      */
     @Nullable
     String mismatch(String path) {
@@ -185,7 +187,7 @@ final class ConditionMatcher {
         return false;
     }
 
-    /** The {@link RequestPath#reach} of its prefixes and exact paths. */
+    /** Returns how much of a path can affect matching against this condition. See {@link RequestPath#reach}. */
     int reach(RequestPath path) {
         return Math.max(path.reach(prefixes), path.reach(exactPaths));
     }
@@ -200,9 +202,10 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether a path has one of the suffixes. If applications disagree about that, the result is the one that
-     * makes the filter apply: true for {@code when}, and false for {@code unless}. A name such as {@code a.css;v=1}
-     * therefore need not be refused as ambiguous.
+     * Returns whether a path ends in one of the configured suffixes.
+     *
+     * <p>Applications disagree on whether a name such as {@code a.css;v=1} ends in {@code .css}. In doubt the filter
+     * should apply, so such a name matches a {@code when} condition but not an {@code unless} condition.
      */
     boolean fitsSuffix(RequestPath path) {
         if (suffixes.isEmpty()) {
@@ -215,8 +218,8 @@ final class ConditionMatcher {
         if (anyNameHasSuffix(path.fullyDecoded(), colonEndsName)) {
             return true;
         }
-        // Decoding can hide a suffix only if the suffix begins with a hexadecimal digit. For example, "a%25db" ends
-        // with "db", but its fully decoded form does not.
+        // Also try the less decoded forms of the path, because percent-decoding can swallow a suffix that begins with a
+        // hexadecimal digit. For example, "a%25db" ends with "db", but its fully decoded form does not.
         return path.text().indexOf('%') >= 0
                 && suffixes.stream().anyMatch(suffix -> HexFormat.isHexDigit(suffix.charAt(0)))
                 && path.anyReading(path.text().length(), other -> anyNameHasSuffix(other, colonEndsName));
@@ -307,13 +310,16 @@ final class ConditionMatcher {
         return exactPaths.isEmpty();
     }
 
-    /** Many frameworks ignore a slash at the end, and a script also gets the paths below it. */
+    /**
+     * Returns whether a path may reach the same resource as {@code exact}. Many frameworks ignore a trailing slash, and
+     * a script also handles the paths below it.
+     */
     private static boolean leadsTo(String path, String exact) {
         return RequestPath.bare(path).equalsIgnoreCase(RequestPath.bare(exact))
                 || (exact.endsWith(SCRIPT) && RequestPath.isWithin(path, exact, true));
     }
 
-    /** Whether it fits every request for a host. */
+    /** Returns whether the condition matches every request for a host. */
     boolean fitsAllRequests(String host) {
         return !condition.needsHttp() && condition.clients().isEmpty() && fitsHost(host);
     }
@@ -371,7 +377,10 @@ final class ConditionMatcher {
         return false;
     }
 
-    /** A value in {@code unless} may be a secret, so it is compared in constant time. */
+    /**
+     * Compares the first {@code length} characters of two values. The case-sensitive comparison takes constant time,
+     * because the value of an {@code unless} condition may be a secret.
+     */
     private boolean beginsWith(String sent, String value, int length) {
         if (lenient) {
             return sent.regionMatches(true, 0, value, 0, length);

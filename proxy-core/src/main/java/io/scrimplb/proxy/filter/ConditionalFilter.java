@@ -12,15 +12,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a filter to the requests that match the {@code when} and none of the {@code unless} conditions of its
- * {@link ConditionalSpec}.
+ * Applies a filter to the requests that match the {@code when} and none of the {@code unless} conditions of its {@link
+ * ConditionalSpec}.
  *
- * <p>The conditions of a protecting filter are also evaluated for the <em>destination</em> of a request, which is the
- * path after a rewrite, or the index or fallback file that answers. Otherwise, an open path could lead to protected
- * content.
+ * <p>A request's <em>destination</em> is the path that is actually served, such as a rewritten path or an index file.
+ * If the filter protects content, its conditions are also evaluated for the destination. Otherwise a client could reach
+ * protected content through a public path.
  */
 final class ConditionalFilter implements RequestFilter {
-    /** Refuses a request if programs disagree about whether its path selects the filter. */
+    /** Rejects a request whose path matches the condition under some interpretations but not others. */
     private static final RequestFilter REFUSAL = request -> RequestPath.AMBIGUOUS;
 
     private final RequestFilter filter;
@@ -31,10 +31,13 @@ final class ConditionalFilter implements RequestFilter {
     private final Verdict undecided = new Verdict(REFUSAL, "the path is ambiguous");
     private final Verdict preflight = new Verdict(Preflight.FILTER, "skipped for this OPTIONS request");
 
-    /** The conditions as they are written, for the path that the client sends. */
+    /** The conditions as configured, which apply to the path that the client sends. */
     private final Rule written;
 
-    /** The conditions for a destination. The filter applies if any of them selects it. */
+    /**
+     * The conditions that are evaluated against the path that is actually served, for example after a rewrite. The
+     * filter applies if any of these rules matches that path.
+     */
     private final List<Rule> forDestination = new ArrayList<>(1);
 
     private record Rule(ConditionMatcher when, List<ConditionMatcher> unless) {}
@@ -43,8 +46,8 @@ final class ConditionalFilter implements RequestFilter {
      * The result of evaluating the conditions for a request.
      *
      * @param action the filter to run, or null if the filter is skipped
-     * @param reason an explanation for {@code scrimp explain}. If the filter is skipped, it is the key of {@code when}
-     *     that does not match, or the {@code Integer} index of the {@code unless} condition that does
+     * @param reason an explanation for {@code scrimp explain}. For a skipped filter, this is either the {@code when}
+     *     key that failed to match, or the {@code Integer} index of the {@code unless} condition that matched
      */
     private record Verdict(@Nullable RequestFilter action, Object reason) {
         @Override
@@ -79,17 +82,17 @@ final class ConditionalFilter implements RequestFilter {
         if (protects) {
             forDestination.add(new Rule(written.when, exceptionsAfter(rewrites)));
         }
-        // A filter that only sets headers is not extended to rewritten paths, because a header may grant a privilege.
+        // Extend the filter to the rewritten paths, unless it only sets headers. A header may grant a privilege, so it
+        // must not be set on more paths than were configured.
         if (spec.filter().protection() != Protection.NONE) {
             rewrites.forEach(rewrite -> addRuleAfter(rewrite.filter()));
         }
     }
 
     /**
-     * Returns the {@code unless} conditions for destinations. If the whole application is published under
-     * {@code /sync}, an exception for {@code /sync/api} also covers the destination {@code /api}. Exceptions are not
-     * carried through a rewrite that applies only to some paths, because such a rewrite could lead from an open path to
-     * a protected one.
+     * Returns the {@code unless} conditions to use for rewritten paths. For example, if a rewrite strips {@code /sync}
+     * from all of an application's paths, an exemption for {@code /sync/api} also exempts {@code /api}. A rewrite that
+     * applies only to some paths does not extend exemptions, because it could map an exempt path to a protected path.
      */
     private List<ConditionMatcher> exceptionsAfter(List<PrefixRewrite> rewrites) {
         Stream<ConditionMatcher> moved = rewrites.stream()
@@ -104,9 +107,10 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * Adds a rule that protects the paths to which a rewrite maps the protected ones. If {@code /a/admin} is protected
-     * and is rewritten to {@code /admin}, every other way to reach {@code /admin} is protected too. A path that is
-     * rewritten to the root is not followed, because it is merely a second entrance to the whole application.
+     * Adds a rule that also protects the rewritten form of each protected path. For example, if {@code /a/admin} is
+     * protected and is rewritten to {@code /admin}, every other way to reach {@code /admin} becomes protected too.
+     *
+     * <p>A path that is rewritten to {@code /} is left out, because its rule would cover the whole application.
      */
     private void addRuleAfter(RewriteFilter rewrite) {
         ConditionMatcher when = written.when.withPaths(path -> {
@@ -163,8 +167,8 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * Returns the filter to run for a request that leads to {@code destination}, or null if none is needed. Always null
-     * unless this filter protects.
+     * Returns the filter to run for a request that will actually be served from the path {@code destination}, or null
+     * if none is needed. Always returns null if the wrapped filter does not protect the application.
      */
     @Nullable
     RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
@@ -214,8 +218,8 @@ final class ConditionalFilter implements RequestFilter {
         if (mismatch != null) {
             return new Verdict(null, mismatch);
         }
-        // For each unless condition, the verdict that results if its paths match too. It stays null if the condition
-        // cannot exempt this request.
+        // One element per "unless" condition: the verdict to use if the condition's paths also match. An element stays
+        // null if its condition cannot exempt this request.
         @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
         int reach = rule.when.reach(path);
         for (int i = 0; i < exemptions.length; i++) {

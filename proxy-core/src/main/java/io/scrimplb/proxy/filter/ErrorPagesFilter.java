@@ -11,19 +11,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the proxy's own errors for an application the pages of that application. The responses of the application stay as they are, except
- * for the errors of a {@link #FILE_SERVER}.
+ * Replaces the proxy's error pages with an application's custom pages. The application's own responses are unchanged,
+ * except for errors from a {@link #FILE_SERVER}.
  *
- * @param pages if several have a status, the one for the fewest statuses counts. They stay text, so that applications can share them
+ * @param pages the pages, kept as strings so that applications can share them; if several match a status, the narrowest
+ *     range wins
  */
 public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
 
-    /** The header {@code Server} of an endpoint's error that has no page of its own, because the endpoint only serves files. */
+    /**
+     * The {@code Server} header value that marks an error from a plain file server, which has no error pages of its
+     * own.
+     */
     public static final String FILE_SERVER = "scrimp-files";
 
     private static final String HTML = "text/html; charset=utf-8";
 
-    /** A whole HTML document for some statuses. */
+    /** A complete HTML document for a range of status codes. */
     public record Page(StatusRange statuses, String html) {}
 
     public ErrorPagesFilter {
@@ -76,9 +80,10 @@ public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
     }
 
     /**
-     * The reply with its page. It stays as it is if a filter or an operator has chosen its text.
+     * Returns the reply with the custom error page for its status as the body. The reply is returned unchanged if it
+     * already has a body from a filter, or a maintenance message from the operator.
      *
-     * @param prefersJson whether the client is a program, which gets the error as JSON
+     * @param prefersJson whether the client prefers JSON, in which case no page is used
      */
     public LocalReply page(LocalReply reply, boolean prefersJson) {
         ByteBuffer body = reply.body();

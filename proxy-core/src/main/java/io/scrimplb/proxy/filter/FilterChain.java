@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 /** Filters in the order in which they are applied. Immutable. */
 public final class FilterChain {
     /**
-     * Maximum number of header changes in the filters of one route. Each change costs time on every request, and
-     * tenants can configure them.
+     * Maximum number of header changes in the filters of one route. Each change costs time on every request, so without
+     * a limit a tenant could slow down the proxy.
      */
     static final int MAX_HEADER_EDITS = 100;
 
@@ -46,30 +46,39 @@ public final class FilterChain {
      */
     static final int MAX_CONDITIONS = 128;
 
-    /** Maximum number of suffixes in those conditions. Each suffix is compared with every segment of a path. */
+    /**
+     * Maximum total number of path suffixes in the filter conditions of one route. The limit bounds the work per
+     * request, because each suffix is compared with every segment of the path.
+     */
     static final int MAX_SUFFIXES = 128;
 
-    /** Limit for the number of protected paths times the number of rewrites, because each path is followed through each rewrite. */
+    /**
+     * Limit on the number of protected paths multiplied by the number of rewrites. It bounds the work of computing the
+     * rewritten forms of all protected paths, which must be protected too.
+     */
     static final int MAX_REWRITTEN_PATHS = 4096;
 
-    /** The length in bytes that is assumed for the prefixes of unknown rewrites: that of the longest path of a route. */
+    /**
+     * The length in bytes assumed for rewritten path prefixes when not all rewrites are known. It equals the maximum
+     * length of a route's path.
+     */
     private static final int UNKNOWN_REWRITE_REACH = 1024;
 
     /**
-     * The remaining filters of a request that has passed all filters of its route. A route without filters has a null
-     * chain, not this one.
+     * An empty chain, used as the remainder once a request has passed all filters of its route. A route without filters
+     * uses null instead.
      */
     public static final FilterChain EMPTY = new FilterChain(List.of(), List.of(), List.of(), true);
 
     /**
-     * Represents every {@code respond} filter that blocks a path when chains are compared, because its status and text
-     * make no difference to the protection.
+     * Represents every {@code respond} filter that blocks a path when the access restrictions of two chains are
+     * compared. Such filters then count as equal even if they send a different status or text.
      */
     private static final FilterSpec CLOSED = new RespondSpec(403, "", RespondSpec.PLAIN_TEXT, "");
 
     private final RequestFilter[] filters;
 
-    /** The filters of a route by their specs, without their conditions, so that they keep their state when others change. */
+    /** The unwrapped filters, keyed by spec, so that a filter keeps its state when other filters change. */
     private final Map<FilterSpec, List<RequestFilter>> bySpec = new HashMap<>();
 
     /**
@@ -81,7 +90,7 @@ public final class FilterChain {
     /** The filters that protect only some paths. */
     private final List<ConditionalFilter> pathProtection = new ArrayList<>(0);
 
-    /** The filters that decide about access. */
+    /** The filters that control access. */
     private final List<RequestFilter> accessProtection = new ArrayList<>(0);
 
     private final List<ConditionalFilter.PrefixRewrite> rewrites;
@@ -92,7 +101,7 @@ public final class FilterChain {
     private final boolean readsPath;
     private final boolean rewritesPaths;
 
-    /** @param specs one for each filter, or none at all */
+    /** @param specs the spec of each filter, or an empty list */
     private FilterChain(
             List<RequestFilter> filters,
             List<FilterSpec> specs,
@@ -127,21 +136,21 @@ public final class FilterChain {
         return filters.isEmpty() ? null : new FilterChain(filters, List.of(), List.of(), true);
     }
 
-    /** The same for an application without a name. */
+    /** Creates the filters of an unnamed application. Returns null if there are none. */
     public static @Nullable FilterChain compile(
             List<FilterSpec> specs, @Nullable FilterChain before, ClientRates rates) {
         return compile("", specs, List.of(), before, rates);
     }
 
     /**
-     * Creates the filters of a route, one for each spec. Equal specs share no state.
+     * Creates a route's filters, one per spec. Filters with equal specs do not share state.
      *
-     * @param application its name, by which load balancers recognise each other's rate limits
-     * @param children those of its endpoints that are children in a tree; see {@link ChildRewrites}
-     * @param before the previous filters of the same application
-     * @param rates for rate limits
-     * @return null if there are none
-     * @throws IllegalArgumentException if a spec is not valid; the message says why
+     * @param application the application name, by which load balancers match up their rate limits
+     * @param children the application's endpoints that are child load balancers; see {@link ChildRewrites}
+     * @param before the application's previous filters
+     * @param rates holds the state of rate limits
+     * @return the chain, or null if there are no filters
+     * @throws IllegalArgumentException if a spec is invalid
      */
     public static @Nullable FilterChain compile(
             String application,
@@ -213,8 +222,8 @@ public final class FilterChain {
     }
 
     /**
-     * Orders {@code respond} and then {@code rewrite} after all other filters, so that a fixed response cannot bypass a
-     * filter that protects or limits.
+     * Returns a sort key that puts {@code respond} filters after ordinary filters, and {@code rewrite} filters last.
+     * This ensures that a request passes all access checks and limits before it gets a fixed response.
      */
     private static int phase(FilterSpec spec) {
         return spec.unconditional() instanceof RespondSpec ? 1 : spec.unconditional() instanceof RewriteSpec ? 2 : 0;
@@ -291,9 +300,9 @@ public final class FilterChain {
     }
 
     /**
-     * Checks specs.
+     * Validates a combination of filter specs.
      *
-     * @return null if they are valid together, else the fault
+     * @return an error message, or null if the specs are valid
      */
     public static @Nullable String fault(FilterSpec... specs) {
         try {
@@ -305,10 +314,10 @@ public final class FilterChain {
     }
 
     /**
-     * Whether a client may open a connection whose bytes are not read. Only {@code allow} and {@code deny} can judge that; any other filter
-     * refuses.
+     * Returns whether a client may open a connection that is relayed without being parsed as HTTP. Only {@code allow}
+     * and {@code deny} filters work without HTTP, so the connection is rejected if any other filter applies.
      *
-     * @param host the name in its TLS handshake; empty for none
+     * @param host the TLS server name, or empty if there is none
      */
     public boolean admits(InetAddress client, String host) {
         String name = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
@@ -323,9 +332,9 @@ public final class FilterChain {
     }
 
     /**
-     * Whether some requests for a host need a client certificate.
+     * Returns whether any request for a host may require a client certificate.
      *
-     * @param host the name in a TLS handshake; empty for none
+     * @param host the TLS server name, or empty if there is none
      */
     public boolean needsClientCertificate(String host) {
         for (RequestFilter each : filters) {
@@ -337,7 +346,10 @@ public final class FilterChain {
         return false;
     }
 
-    /** Refuses all requests, because a filter is not valid and may have protected the application. */
+    /**
+     * Returns a chain that rejects all requests. It replaces a chain with an invalid filter, which may have been
+     * protecting the application.
+     */
     public static FilterChain refusing() {
         FilterChain chain = new FilterChain(List.of(request -> LocalReply.BAD_FILTER), List.of(), List.of(), false);
         chain.protection.add(LocalReply.BAD_FILTER);
@@ -346,9 +358,9 @@ public final class FilterChain {
     }
 
     /**
-     * Whether these filters protect the application in a way that others do not.
+     * Returns whether this chain provides any protection that another chain lacks.
      *
-     * @param others null for none
+     * @param others the other chain, or null for no filters
      */
     public boolean protectsMoreThan(@Nullable FilterChain others) {
         return others == null ? !protection.isEmpty() : !others.protection.containsAll(protection);
@@ -363,7 +375,10 @@ public final class FilterChain {
         return rewritesPaths;
     }
 
-    /** Applies the rewrites and no other filter, to find out where a request would go. Returns the reply if a rewrite has one. */
+    /**
+     * Applies only the rewrite filters, to determine a request's destination. Returns the reply if a rewrite ends the
+     * request, otherwise null.
+     */
     public @Nullable LocalReply applyRewrites(ParsedRequest request) {
         for (RequestFilter each : filters) {
             LocalReply reply = unconditional(each) instanceof RewriteFilter ? each.apply(request) : null;
@@ -392,7 +407,7 @@ public final class FilterChain {
         return reach;
     }
 
-    /** Whether any filter decides who may use the application. */
+    /** Returns whether any filter controls access to the application. */
     public boolean decidesAccess() {
         return !accessProtection.isEmpty();
     }
@@ -402,7 +417,11 @@ public final class FilterChain {
         return !pathProtection.isEmpty();
     }
 
-    /** Adds the filters that protect the destination of a request, but were skipped for the path that the client sent. */
+    /**
+     * Adds to {@code to} the filters that protect {@code destination} but have not run for this request. The
+     * destination is the path that is actually served, for example after a rewrite. It may match filters that the
+     * requested path did not.
+     */
     public void addSkippedProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
         for (ConditionalFilter conditional : pathProtection) {
             RequestFilter filter = conditional.forDestination(request, destination);
@@ -413,8 +432,8 @@ public final class FilterChain {
     }
 
     /**
-     * Adds the access filters that apply to {@code destination}, for a request that reaches it through the route of
-     * another application.
+     * Adds the access filters that apply to the path {@code destination}. Used when a request reaches that path through
+     * another application's route.
      */
     public void addAccessProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
         for (RequestFilter each : accessProtection) {
@@ -427,7 +446,7 @@ public final class FilterChain {
         }
     }
 
-    /** The reply to a client for whom the application is closed for maintenance; null if it is open. */
+    /** Returns the maintenance reply for a client, or null if the client may use the application. */
     public @Nullable LocalReply maintenanceReply(InetAddress client) {
         for (RequestFilter each : filters) {
             if (each instanceof MaintenanceFilter maintenance) {

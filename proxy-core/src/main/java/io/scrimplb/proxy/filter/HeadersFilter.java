@@ -16,10 +16,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Sets, adds and removes headers. */
 final class HeadersFilter implements RequestFilter {
-    /** Limit for all lines that are written, since they come on top of the limit for the head. */
+    /** Maximum total size of the added headers, which the normal head size limit does not cover. */
     private static final int MAX_BYTES = 4 * 1024;
 
-    /** Limit for the lines of all filters with their placeholders replaced, so that they cannot multiply a long URL. */
+    /**
+     * Maximum total size of the headers added by all filters, after placeholders are expanded. Without this limit,
+     * placeholders could copy a long request URL into the headers many times.
+     */
     private static final int MAX_EXPANDED_BYTES = 16 * 1024;
 
     private final List<Change> request;
@@ -27,8 +30,8 @@ final class HeadersFilter implements RequestFilter {
     private final boolean hasPlaceholders;
 
     /**
-     * @param edit what to apply if there is no template
-     * @param template the value if it has placeholders
+     * @param edit the edit to apply if there is no template
+     * @param template the value template, or null if the value has no placeholders
      */
     private record Change(
             HeaderEdit edit,

@@ -3,7 +3,10 @@ package io.scrimplb.proxy.filter;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.spec.HstsSpec;
 
-/** Sends {@code Strict-Transport-Security}, over TLS only (RFC 6797, 7). Replaces the application's. */
+/**
+ * Sets {@code Strict-Transport-Security} on responses sent over TLS (RFC 6797, 7), replacing any value from the
+ * application.
+ */
 final class HstsFilter implements ResponseFilter {
     private final HeaderEdit header;
 

@@ -4,7 +4,7 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import org.jspecify.annotations.Nullable;
 
-/** Redirects requests from http to https, except those whose route is served in clear text. */
+/** Redirects HTTP requests to HTTPS, unless their route allows plain HTTP. */
 public final class HttpsRedirectFilter implements RequestFilter {
     private static final int HTTPS_PORT = 443;
     private static final int UNPRIVILEGED_HTTP_PORT = 8080;
@@ -17,8 +17,8 @@ public final class HttpsRedirectFilter implements RequestFilter {
     private final boolean unprivileged;
 
     /**
-     * @param plainPort where the requests arrive
-     * @param port where https is served
+     * @param plainPort the HTTP port on which requests arrive
+     * @param port the HTTPS port
      */
     public HttpsRedirectFilter(int plainPort, int port) {
         this.port = port;
@@ -37,15 +37,16 @@ public final class HttpsRedirectFilter implements RequestFilter {
     }
 
     /**
-     * Redirects to the same host, path and query, byte for byte. The parser has checked that the host is only a host, so the
-     * redirect cannot lead to another one, whatever the path contains.
+     * Redirects to exactly the same host, path and query. The parser has validated the host, so no path can turn this
+     * into a redirect to another host.
      */
     LocalReply redirect(RequestHead head) {
         if (head.hostEnd == head.hostStart) {
             return HOST_NEEDED;
         }
         StringBuilder location = new StringBuilder("https://").append(head.text(head.hostStart, head.hostEnd));
-        // A client that names no port has connected to port 80. If that leads to 8080, as into a container, 443 leads
+        // Leave the port out of the redirect if ports appear to be remapped, as in a container. For example, a request
+        // that arrives on 8080 with no port in its Host header was sent to port 80. Assume that 443 is likewise mapped
         // to 8443.
         boolean mapped =
                 unprivileged && head.text(head.hostEnd, head.authorityEnd).indexOf(':') < 0;
@@ -59,7 +60,7 @@ public final class HttpsRedirectFilter implements RequestFilter {
         if (!asterisk) {
             location.append(head.text(head.pathStart, head.targetEnd));
         }
-        // After 308 the client repeats its method (RFC 9110, 15.4).
+        // A 308 makes the client preserve the request method (RFC 9110, 15.4).
         int status = head.methodIs("GET") || head.methodIs("HEAD") ? 301 : 308;
         return LocalReply.of(status, "text/plain", "redirecting to https\n")
                 .withHeader("Location", location.toString());

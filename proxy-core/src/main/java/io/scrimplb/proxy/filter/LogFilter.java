@@ -4,10 +4,10 @@ import io.scrimplb.proxy.http.LocalReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses which requests of an application go to the access log. The choice is made when they end.
+ * Selects which of an application's requests are written to the access log. The decision is made when a request ends.
  *
- * @param failures whether those that failed do
- * @param percent share of the others; 0 to 100
+ * @param failures whether failed requests are logged
+ * @param percent the percentage of other requests that are logged, from 0 to 100
  */
 public record LogFilter(boolean failures, int percent) implements RequestFilter {
     public static final LogFilter ALL = new LogFilter(true, 100);

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Answers 503 with {@code Retry-After} until the maintenance ends (RFC 9110, 15.6.4). */
 final class MaintenanceFilter implements RequestFilter {
-    /** For {@code Retry-After} if the end is not known. */
+    /** The {@code Retry-After} value used when the maintenance has no end time. */
     private static final int USUAL_RETRY_SECONDS = 300;
 
     private static final String USUAL_MESSAGE = "the application is under maintenance - please try again later";
@@ -26,7 +26,7 @@ final class MaintenanceFilter implements RequestFilter {
         allowed = TrustedNetworks.parse(spec.allowed());
     }
 
-    /** Whether a reply tells clients what an operator wrote about a maintenance. */
+    /** Returns whether a reply contains a custom maintenance message from the operator. */
     static boolean hasOwnMessage(LocalReply reply) {
         return reply.cause() == ErrorCause.MAINTENANCE && !reply.message().equals(USUAL_MESSAGE);
     }
@@ -49,7 +49,7 @@ final class MaintenanceFilter implements RequestFilter {
         return replyTo(request.client());
     }
 
-    /** Null if the client may use the application now. */
+    /** Returns the maintenance reply, or null if the client may use the application now. */
     @Nullable
     LocalReply replyTo(InetAddress client) {
         long leftMillis = endMillis - System.currentTimeMillis();

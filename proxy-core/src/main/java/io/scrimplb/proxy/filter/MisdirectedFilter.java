@@ -10,8 +10,8 @@ public final class MisdirectedFilter implements RequestFilter {
     private final @Nullable Predicate<String> passedThrough;
 
     /**
-     * @param passedThrough whether TLS connections for a host are passed through undecrypted. A client that uses one connection for
-     *     several hosts (RFC 9113, 9.1.1) has to open another for it. Null if there are no such hosts
+     * @param passedThrough tests whether a host uses TLS passthrough; null if no host does. Clients may reuse one
+     *     connection for several hosts (RFC 9113, 9.1.1), but a passthrough host needs a connection of its own
      */
     public MisdirectedFilter(@Nullable Predicate<String> passedThrough) {
         this.passedThrough = passedThrough;

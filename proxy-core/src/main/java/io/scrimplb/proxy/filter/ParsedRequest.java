@@ -14,11 +14,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the built-in filters see of a request beyond the public API. They read the parser's bytes, and so allocate nothing. */
+/** Extends the public request API for built-in filters, which read the parser's bytes directly to avoid allocation. */
 public abstract class ParsedRequest implements FilteredRequest {
     private static final String FILE_HEADER = LocalContent.FILE_HEADER.toLowerCase(Locale.ROOT);
 
-    /** Every request that the proxy gives to a filter is of this class. */
+    /** Casts a request to this class, which every request that the proxy passes to a filter extends. */
     public static ParsedRequest of(FilteredRequest request) {
         return (ParsedRequest) request;
     }
@@ -35,13 +35,13 @@ public abstract class ParsedRequest implements FilteredRequest {
                 secure);
     }
 
-    /** What the client sent. */
+    /** Returns the request head as the client sent it. */
     public abstract RequestHead head();
 
-    /** Whether the peer is a trusted proxy, so that the request's forwarding headers count. */
+    /** Returns whether the peer is a trusted proxy, whose forwarding headers are accepted. */
     public abstract boolean trusted();
 
-    /** Whether the client has used HTTPS, to this proxy or to a trusted one in front. */
+    /** Returns whether the client used HTTPS, either to this proxy or to a trusted proxy in front of it. */
     public final boolean isHttps() {
         return secure() || (trusted() && ForwardedClient.cameByHttps(head()));
     }
@@ -51,7 +51,9 @@ public abstract class ParsedRequest implements FilteredRequest {
         return false;
     }
 
-    /** The request's {@link LocalContent#FILE_HEADER} if it comes from a parent; else null. */
+    /**
+     * Returns the request's {@link LocalContent#FILE_HEADER} if it comes from a parent load balancer, otherwise null.
+     */
     public final @Nullable String checkedByParent() {
         return fromParent() ? head().firstValue(FILE_HEADER) : null;
     }
@@ -59,12 +61,12 @@ public abstract class ParsedRequest implements FilteredRequest {
     /** Whether a responder answers the request instead of an endpoint. */
     public abstract boolean hasResponder();
 
-    /** What the client has answered when its TLS handshake asked for a certificate; null if it was not asked. */
+    /** Returns the client's response to the TLS certificate request, or null if no certificate was requested. */
     public @Nullable ClientCertificate clientCertificate() {
         return null;
     }
 
-    /** Makes the client use another connection for later requests. Those that have begun are served. */
+    /** Makes the client use a new connection for future requests. Requests in progress are completed. */
     public void retireConnection() {}
 
     /** Asks for compression of the response, or forbids it. */
@@ -76,32 +78,40 @@ public abstract class ParsedRequest implements FilteredRequest {
     /** Whether the request will get a route that is {@linkplain io.scrimplb.proxy.spec.RouteSpec#plain served without a redirect}. */
     public abstract boolean hasPlainRoute();
 
-    /** Time of the current event, as {@link System#nanoTime()}. */
+    /** Returns the time of the current event, as a {@link System#nanoTime()} value. */
     public abstract long nowNanos();
 
     public abstract HeaderEdits requestEdits();
 
     public abstract HeaderEdits responseEdits();
 
-    /** Where filters put another path or host. The first call creates it, and adds it as a stage. */
+    /**
+     * Returns the object in which filters store a rewritten path or host. The first call creates it and registers it as
+     * a response stage.
+     */
     public abstract RewrittenTarget rewrite();
 
     /**
-     * Lets the request wait for the answer to a subrequest. That has a cause only if the upstream gave none. If the client goes away, the
-     * subrequest ends with an error too.
+     * Sends a subrequest and suspends this request until it completes. The result has an error cause only if the
+     * upstream did not respond. If the client disconnects, the subrequest also completes with an error.
      *
-     * @param then called exactly once, on the event loop; returns the rest of the filter, as for {@link SuspendedRequest#resume}
+     * @param then called exactly once on the event loop; returns the filter's continuation, as for {@link
+     *     SuspendedRequest#resume}
      */
     public final void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
         ask(question, null, then);
     }
 
-    /** Sends a subrequest that only asks where a request with {@code askedMethod} would end up, or an ordinary GET if that is null. */
+    /**
+     * Sends a subrequest and suspends this request until it completes. If {@code askedMethod} is null, the subrequest
+     * is an ordinary GET. Otherwise it only asks the endpoint which path would be served for a request with that
+     * method.
+     */
     public void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         var unused = suspend(() -> {});
     }
 
-    /** Tells people who ask about a request what the present filter does with it. Nobody asks about a real one. */
+    /** Describes the current filter's effect for {@code scrimp explain}. Does nothing for real requests. */
     public void explain(Supplier<String> effect) {}
 
     @Override

@@ -12,12 +12,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restricts an OPTIONS request that is exempt from a login only because of its method.
+ * Makes it safe to forward a CORS preflight (an OPTIONS request) without a login.
  *
- * <p>A CORS preflight carries no credentials, so it has to be let through. However, anybody can send one, and many
- * applications answer OPTIONS with the same page as GET. A browser needs only the status and a few headers (Fetch
- * Standard, 3.2), so the rest of the response is withheld, and the application gets no query, body or credentials. The
- * path is kept, because applications choose their CORS headers by path.
+ * <p>Browsers send preflights without credentials, so they have to be let through. However, anybody can send one, and
+ * many applications answer OPTIONS with the same page as GET.
+ *
+ * <p>The response is therefore reduced to the status and the few headers that a browser needs (Fetch Standard, 3.2).
+ * The application gets no query, body or credentials. It does get the path, because CORS headers may depend on it.
  */
 final class Preflight implements RequestFilter {
     static final Preflight FILTER = new Preflight();
@@ -31,8 +32,8 @@ final class Preflight implements RequestFilter {
     private static final Set<String> KEPT_HEADERS = Set.of("vary", "allow", "dav", "ms-author-via", "date");
 
     /**
-     * Removes {@code Range}, because the body of a partial response cannot be dropped, and the headers that override
-     * the request method.
+     * The request headers to remove from a preflight: {@code Range} and the headers that override the request method.
+     * {@code Range} could produce a 206 response, whose body the proxy is unable to withhold from the client.
      */
     private static final List<HeaderEdit> REQUEST_EDITS = Stream.of(
                     "Range", "X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override")
@@ -40,16 +41,18 @@ final class Preflight implements RequestFilter {
             .toList();
 
     /**
-     * Browsers never send these headers in a preflight. They are removed so that a session with the application cannot
-     * be used to bypass the login.
+     * The credential headers that are removed from a CORS preflight. Preflights skip the proxy's login check, so a
+     * client could otherwise use one to reach its session in the application. A browser's real preflights never have
+     * these headers.
      */
     private static final List<String> CREDENTIALS = List.of("cookie", "authorization");
 
     private Preflight() {}
 
     /**
-     * Returns whether an OPTIONS request can be restricted. It must have no body, and must not ask for an upgrade,
-     * because the response to an upgrade bypasses the response stages.
+     * Returns whether an OPTIONS request can safely be treated as a CORS preflight. It must have no body and must not
+     * ask for a protocol upgrade. A preflight's response has its content removed, and an upgrade would bypass that
+     * step.
      */
     static boolean canRestrict(RequestHead head) {
         return !head.upgrade && !head.lines.chunked && head.lines.contentLength <= 0;

@@ -6,21 +6,34 @@ import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** One rate limit of one application: a token bucket for each client. {@link ClientRates} says how load balancers share it. Any thread. */
+/**
+ * One rate limit of an application, with a token bucket per client. See {@link ClientRates} for how load balancers
+ * share it. Thread-safe.
+ */
 public final class RateLimit {
     private static final int MAX_REQUESTS = 1_000_000;
     private static final Duration MIN_PERIOD = Duration.ofSeconds(1);
     private static final Duration MAX_PERIOD = Duration.ofHours(1);
 
-    /** Providers give each customer at least such a network (RFC 6177). */
+    /**
+     * IPv6 clients are identified by their /64 prefix, the smallest network that providers assign to a customer (RFC
+     * 6177).
+     */
     private static final int IPV6_NETWORK_BYTES = 8;
 
     private static final long REPORT_NANOS = ClientRates.REPORT_PERIOD.toNanos();
 
-    /** Reports bring many requests at once, and may be late. A shared bucket has room for the requests of this time. */
+    /**
+     * When several load balancers share a limit, a client's bucket holds at least the tokens that accrue in this time.
+     * Peers report their requests in batches, and a late batch could empty a smaller bucket even though the client kept
+     * to the limit.
+     */
     private static final long SLACK_NANOS = 3 * REPORT_NANOS;
 
-    /** Two such times do not overflow. The largest bucket takes 3.6e18 ns to fill. */
+    /**
+     * Upper bound on durations, chosen so that adding two cannot overflow. The largest bucket takes 3.6e18 ns to
+     * refill.
+     */
     private static final double MAX_NANOS = 4e18;
 
     private final ClientRates rates;
@@ -48,7 +61,7 @@ public final class RateLimit {
         this.sharedBurst = (int) Math.max(burst, SLACK_NANOS / intervalNanos + 1);
     }
 
-    /** The same at all load balancers that have this limit. */
+    /** Returns the limit's ID, which is the same on all load balancers. */
     long id() {
         return id;
     }
@@ -63,16 +76,19 @@ public final class RateLimit {
         return hash.of(bytes, 0, address instanceof Inet6Address ? IPV6_NETWORK_BYTES : bytes.length, id);
     }
 
-    /** Identifies a client by a header's value. The salt differs, because a client could write the bytes of another one's address there. */
+    /**
+     * Hashes a header value into a client ID. Addresses are hashed with a different salt, so that nobody can use up
+     * another client's limit by putting that client's address in the header.
+     */
     public long client(byte[] value, int start, int end) {
         return hash.of(value, start, end, ~id);
     }
 
     /**
-     * Counts a request.
+     * Tries to take a token for a request.
      *
-     * @param nowNanos {@link System#nanoTime()}
-     * @return 0, or the time until the client may send one again
+     * @param nowNanos the current {@link System#nanoTime()}
+     * @return 0 if the request is allowed, otherwise the nanoseconds until the client may retry
      */
     public long take(long client, long nowNanos) {
         TokenBuckets buckets = table.buckets();
@@ -81,7 +97,8 @@ public final class RateLimit {
         }
         long wait = peek(client, nowNanos);
         if (wait == 0 && sharedBurst > burst) {
-            // A second bucket keeps a small burst for the requests that come here.
+            // Enforce the configured burst with a second, local bucket. The cluster-wide bucket cannot do that, because
+            // it was enlarged to tolerate late usage reports from peers.
             wait = buckets.take(~client, intervalNanos, burst, nowNanos);
         }
         if (wait == 0) {
@@ -94,7 +111,7 @@ public final class RateLimit {
         return wait;
     }
 
-    /** The same result as {@link #take}, without counting. */
+    /** Returns the same result as {@link #take} without consuming a token. */
     long peek(long client, long nowNanos) {
         TokenBuckets buckets = table.buckets();
         boolean second = rates.others() > 0 && sharedBurst > burst;
@@ -103,8 +120,9 @@ public final class RateLimit {
     }
 
     /**
-     * Counts requests that another load balancer has let pass. A client can owe what all load balancers let pass at once, and no more. So
-     * reports that have piled up behind a broken link do not lock it out for long.
+     * Deducts requests that another load balancer has admitted from the client's token bucket, which may go negative.
+     * The deficit is capped at the combined burst of all load balancers, so that a backlog of reports after a network
+     * outage does not lock the client out for long.
      */
     void charge(long client, int requests, long nowNanos) {
         double owed = (rates.others() + 1.0) * ((double) sharedBurst * intervalNanos + SLACK_NANOS);

@@ -13,7 +13,7 @@ final class RateLimitFilter implements RequestFilter {
     private final RateLimit limit;
     private final String header;
 
-    /** @param header tells clients apart; empty for their address */
+    /** @param header the header that identifies a client, or empty to use the client's address */
     RateLimitFilter(RateLimit limit, String header) {
         this.limit = limit;
         this.header = header.toLowerCase(Locale.ROOT);
@@ -31,7 +31,8 @@ final class RateLimitFilter implements RequestFilter {
     @Override
     public @Nullable LocalReply apply(FilteredRequest filtered) {
         ParsedRequest request = ParsedRequest.of(filtered);
-        // The top of a tree has counted it. Only the top sees all requests of a client.
+        // Skip requests from a parent load balancer. The topmost load balancer applies the limit, because only it sees
+        // all of a client's requests.
         return request.fromParent() ? null : reply(limit.take(client(request), request.nowNanos()));
     }
 
@@ -54,7 +55,8 @@ final class RateLimitFilter implements RequestFilter {
             RequestHead head = request.head();
             for (int i = 0; i < head.lines.count; i++) {
                 int kind = head.lines.kind[i];
-                // A line that is not forwarded must not count either.
+                // The proxy strips some headers because a client could forge them. Do not use those headers to identify
+                // the client either.
                 boolean forged = kind == HeaderField.LOOK_ALIKE
                         || kind == HeaderField.X_REAL_IP
                         || (!request.trusted()

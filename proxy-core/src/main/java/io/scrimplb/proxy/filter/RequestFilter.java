@@ -5,10 +5,12 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does something with requests before they reach an application. All event loops share one object, so it must be thread-safe. It must
- * not block, take locks or look up names; see {@link FilteredRequest#suspend} for work that takes time. If it throws, that request gets 500.
+ * Processes requests before they reach an application. All event loops share one instance, so it must be thread-safe.
+ * It must not block, take locks or resolve host names; use {@link FilteredRequest#suspend} for slow work. If it throws,
+ * the request fails with 500.
  *
- * <p>A filter is its own spec. One that is made from a configuration should be a record, so that equal settings give equal filters.
+ * <p>A filter also serves as its own spec. A filter built from configuration should be a record, so that equal settings
+ * produce equal filters.
  */
 @FunctionalInterface
 public interface RequestFilter extends FilterSpec {
@@ -21,23 +23,25 @@ public interface RequestFilter extends FilterSpec {
     LocalReply apply(FilteredRequest request);
 
     /**
-     * Called instead of {@link #apply} if an earlier filter has answered the request, so that the reply is treated like any response. May
-     * only edit the response and add stages.
+     * Called instead of {@link #apply} if an earlier filter has already answered the request. It lets this filter make
+     * its usual response changes, such as adding headers, to that answer. It may only edit the response and add
+     * response stages.
      */
     default void prepareResponse(FilteredRequest request) {}
 
     /**
-     * What {@link #apply} would do with a request that nobody has sent. Nothing may change for other requests, so a filter that counts or
-     * remembers them has to override this. Any thread.
+     * Simulates {@link #apply} for a hypothetical request. It must have no side effects, so a stateful filter must
+     * override it. May be called from any thread.
      */
     default @Nullable LocalReply preview(FilteredRequest request) {
         return apply(request);
     }
 
     /**
-     * Checks its settings, when a spec is applied. All requests of an application with an invalid filter get 503.
+     * Validates the filter's settings when a spec is applied. If a filter is invalid, all requests to its application
+     * fail with 503.
      *
-     * @throws IllegalArgumentException with the reason
+     * @throws IllegalArgumentException if the settings are invalid
      */
     default void validate() {}
 
@@ -51,14 +55,15 @@ public interface RequestFilter extends FilterSpec {
     }
 
     /**
-     * Whether a filter that {@linkplain Protection#ACCESS decides about access} also applies to a request that another application has
-     * rewritten to a path of this one. Such a request has already passed the filters of the other application.
+     * Returns whether this {@linkplain Protection#ACCESS access filter} also applies to requests that another
+     * application has rewritten to one of this application's paths. Such requests have already passed the other
+     * application's filters.
      */
     default boolean appliesToRewrittenRequests() {
         return true;
     }
 
-    /** Short name for people who ask what happens to a request, such as {@code rate-limit}. */
+    /** Returns the short name shown in request explanations, such as {@code rate-limit}. */
     default String name() {
         return "filter";
     }

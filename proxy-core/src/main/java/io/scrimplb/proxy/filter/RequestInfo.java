@@ -6,14 +6,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The head of a request. Immutable, so it may be passed to other threads.
+ * An immutable request head, which may be passed to other threads.
  *
- * @param host in lower case and without the port; empty if the request names none
- * @param target path and query as the client wrote them. The path is normalised if the route or a filter {@linkplain RequestFilter#readsPath reads it}
- * @param path as routes see it: decoded, and without dot segments or repeated slashes. It is not checked for use as a file name
- * @param headers in the form of HTTP/1.1, whatever the client speaks
- * @param client the peer's address, or the one that a trusted peer forwarded
- * @param secure whether the request came over TLS
+ * @param host the lower-case host without the port; empty if the request has none
+ * @param target the path and query as the client sent them; the path is normalised if the route or a filter {@linkplain
+ *     RequestFilter#readsPath reads it}
+ * @param path the decoded path used for routing, without dot segments or repeated slashes; not validated for use as a
+ *     file name
+ * @param headers the headers in HTTP/1.1 form, regardless of the client's protocol
+ * @param client the peer address, or the client address forwarded by a trusted proxy
+ * @param secure whether the request arrived over TLS
  */
 public record RequestInfo(
         String method,
@@ -27,7 +29,7 @@ public record RequestInfo(
         headers = List.copyOf(headers);
     }
 
-    /** The first value of a header, whatever the case of its name. */
+    /** Returns the first value of a header. The name is case-insensitive. */
     public Optional<String> header(String name) {
         return HttpHeader.first(headers, name);
     }

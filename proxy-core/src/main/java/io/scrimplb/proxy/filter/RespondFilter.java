@@ -7,9 +7,11 @@ import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.RespondSpec;
 import org.jspecify.annotations.Nullable;
 
-/** Answers as a {@link RespondSpec} says. */
+/** Sends the fixed response defined by a {@link RespondSpec}. */
 final class RespondFilter implements RequestFilter {
-    /** Longer ones do not fit into the head that clients and caches accept. */
+    /**
+     * Maximum length of a {@code Location} value. A longer value would exceed the header limits of clients and caches.
+     */
     private static final int MAX_LOCATION_CHARS = 16 * 1024;
 
     private static final LocalReply NO_CHALLENGE = LocalReply.of(404);

@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Changes path and host as a {@link RewriteSpec} says. */
+/** Rewrites the path and host according to a {@link RewriteSpec}. */
 final class RewriteFilter implements RequestFilter {
     private static final String PREFIX_HEADER = "X-Forwarded-Prefix";
 
@@ -72,8 +72,8 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /**
-     * Returns all paths that are rewritten to the same result as a decoded path, one for each prefix. The stream is
-     * empty if the path has none of the prefixes.
+     * Returns one variant of a decoded path for each of this filter's prefixes. All variants are rewritten to the same
+     * result. The stream is empty if the path has none of the prefixes.
      */
     Stream<String> underEachPrefix(String decoded) {
         String prefix = prefixOf(decoded);
@@ -130,7 +130,8 @@ final class RewriteFilter implements RequestFilter {
         }
         String inside = RequestPath.bare(path);
         RequestPath rewritten = RequestPath.of(rest.isEmpty() ? path : inside + rest);
-        // Refuse a path that some application would resolve to a place outside the new prefix.
+        // Reject the request if any interpretation of the rewritten path escapes the new prefix. Applications differ in
+        // how they decode and resolve paths.
         int reach = rewritten.reach(List.of(newPrefix));
         if (rewritten.anyReading(reach, reading -> !RequestPath.isWithin(reading, newPrefix, false))) {
             return RequestPath.AMBIGUOUS;
@@ -142,7 +143,7 @@ final class RewriteFilter implements RequestFilter {
         return null;
     }
 
-    /** The length in bytes of the longest prefix that it removes from a path or puts in front of it. */
+    /** Returns the length in bytes of the longest prefix that this filter removes or adds. */
     int reach() {
         return Math.max(
                 newPrefix.length(), prefixes.isEmpty() ? 0 : prefixes.get(0).length());
@@ -155,7 +156,10 @@ final class RewriteFilter implements RequestFilter {
                         && to.equalsIgnoreCase(newPrefix + from.substring(prefix.length())));
     }
 
-    /** Returns whether a request may be a browser's request for a page. Other clients often do not follow redirects. */
+    /**
+     * Returns whether a request may be a browser's request for a page. Only these requests are redirected to add a
+     * trailing slash, because other clients often do not follow redirects.
+     */
     private static boolean isForPage(RequestHead head) {
         return (head.methodIs("GET") || head.methodIs("HEAD")) && !head.upgrade;
     }
@@ -170,8 +174,9 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /**
-     * Returns the part of an encoded path that follows a decoded prefix. The result is empty or begins with a slash.
-     * Every reading of the path must lie within the prefix.
+     * Returns the rest of a path after a prefix. The path is percent-encoded, but the prefix is decoded. The result is
+     * empty or begins with a slash. The caller must have checked that every possible interpretation of the path lies
+     * under the prefix.
      */
     private static String after(String text, String prefix) {
         int at = 0;

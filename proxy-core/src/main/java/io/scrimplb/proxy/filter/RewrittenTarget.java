@@ -12,8 +12,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The path and host that an application gets instead of the client's. As a stage, it maps the application's {@code Location} and cookies
- * back to what the client knows. One for each rewritten request; used on its event loop.
+ * The rewritten path and host of a request. As a response stage, it also maps the application's {@code Location} header
+ * and cookies back to the original path and host. Each instance belongs to one request and is confined to its event
+ * loop.
  */
 public final class RewrittenTarget implements ResponseStage {
     private static final String SET_COOKIE = "Set-Cookie";
@@ -27,7 +28,10 @@ public final class RewrittenTarget implements ResponseStage {
     private @Nullable RequestPath path;
     private boolean preflight;
 
-    /** The prefix as the application knows it, and as the client does. Without a slash at the end; null if none was replaced. */
+    /**
+     * The prefix as seen by the application ({@code inside}) and by the client ({@code outside}), without a trailing
+     * slash. Null if no prefix was replaced.
+     */
     private @Nullable String inside;
 
     private @Nullable String outside;
@@ -38,17 +42,20 @@ public final class RewrittenTarget implements ResponseStage {
         this.authority = head.text(head.authorityStart, head.authorityEnd);
     }
 
-    /** Null if the client's stays. */
+    /** Returns the rewritten host, or null if it is unchanged. */
     public @Nullable String host() {
         return host;
     }
 
-    /** Null if the client's stays. */
+    /** Returns the rewritten path, or null if it is unchanged. */
     public @Nullable RequestPath path() {
         return path;
     }
 
-    /** Whether the request is a {@link Preflight}. The application then gets no query, and the client no interim response or trailer. */
+    /**
+     * Returns whether the request is a {@link Preflight}. If so, the query, interim responses and trailers are not
+     * forwarded.
+     */
     public boolean isPreflight() {
         return preflight;
     }
@@ -60,7 +67,7 @@ public final class RewrittenTarget implements ResponseStage {
         return first;
     }
 
-    /** Sets the host unless it is set, and returns whether it did. */
+    /** Sets the rewritten host if none is set yet. Returns whether this call set it. */
     boolean host(String wanted) {
         boolean first = host == null;
         host = first ? wanted : host;
@@ -73,7 +80,7 @@ public final class RewrittenTarget implements ResponseStage {
         outside = clientPrefix;
     }
 
-    /** Bytes of heap whose number a client can choose. */
+    /** Returns the heap used by the fields whose size the client controls. */
     public int keptBytes() {
         return authority.length() + (path == null ? 0 : path.text().length());
     }
@@ -118,7 +125,10 @@ public final class RewrittenTarget implements ResponseStage {
                 + Objects.requireNonNullElse(url.group(4), "");
     }
 
-    /** Applications often add the port on which they listen. */
+    /**
+     * Compares a host with the rewritten host. The port is ignored, because applications often append their listening
+     * port.
+     */
     private boolean isRewrittenHost(String named) {
         return host != null && withoutPort(named).equalsIgnoreCase(withoutPort(host));
     }
@@ -135,24 +145,28 @@ public final class RewrittenTarget implements ResponseStage {
         if (outside.length() > inside.length()
                 && !sent.equals(Objects.requireNonNull(path).text() + "/")
                 && RequestPath.isWithin(sent, outside, false)) {
-            // The application has read X-Forwarded-Prefix, and does not just add a slash to what it got.
+            // Do not add the public prefix twice: the application has already added it, using X-Forwarded-Prefix. A
+            // redirect that only appends a slash to the request's path is excluded above, because it can start with the
+            // prefix by coincidence.
             return sent;
         }
         String mapped = outside + sent.substring(inside.length());
-        // Browsers take what follows two slashes for another host.
+        // Collapse leading slashes, because browsers treat "//" as the start of a host name.
         return "/" + mapped.replaceFirst("^[/\\\\\\s]+", "");
     }
 
     private String cookie(String sent) {
         List<String> parts = new ArrayList<>(List.of(sent.split(";", -1)));
-        // Browsers accept such a cookie only for the path / (RFC 6265bis, 4.1.3.2).
+        // Browsers accept a cookie with the __Host- prefix only if its path is / (RFC 6265bis, 4.1.3.2), so that path
+        // must not be changed.
         boolean forWholeHost = sent.regionMatches(true, 0, "__Host-", 0, "__Host-".length());
         for (int i = parts.size() - 1; i > 0; i--) {
             String[] attribute = parts.get(i).split("=", 2);
             String value = attribute.length == 2 ? attribute[1].strip() : "";
             if (attribute[0].strip().equalsIgnoreCase("Path") && value.startsWith("/") && !forWholeHost) {
                 String mapped = outsidePath(value);
-                // Without the slash, it also covers the prefix itself.
+                // Map the cookie path "/" to "/app" and not "/app/", so that the browser also sends the cookie for
+                // "/app" itself.
                 parts.set(
                         i,
                         attribute[0] + "="

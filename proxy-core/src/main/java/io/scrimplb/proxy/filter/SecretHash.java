@@ -3,8 +3,8 @@ package io.scrimplb.proxy.filter;
 import java.util.SplittableRandom;
 
 /**
- * A hash function with a secret, SipHash-1-3 (Aumasson and Bernstein, 2012), so that nobody can find two inputs with the same hash.
- * Immutable.
+ * The keyed hash function SipHash-1-3 (Aumasson and Bernstein, 2012), which prevents an attacker from finding
+ * collisions. Immutable.
  */
 final class SecretHash {
     private static final long BYTES = 8;
@@ -22,9 +22,9 @@ final class SecretHash {
     }
 
     /**
-     * Hashes some bytes.
+     * Hashes a range of bytes.
      *
-     * @param salt belongs to the input
+     * @param salt an additional value that is hashed before the bytes
      */
     long of(byte[] b, int start, int end, long salt) {
         State state = new State(key0, key1);

@@ -5,16 +5,16 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A GET that a filter sends to an upstream on behalf of its request. It takes the way of any request, with balancing, kept connections,
- * retries and tunnels, but passes no filter. The proxy adds {@code X-Forwarded-For}, {@code X-Real-IP} and {@code X-Request-Id} of the
- * request.
+ * A GET request that a filter sends to an upstream on behalf of a client request. It uses normal balancing, connection
+ * pooling, retries and tunnels, but bypasses all filters. The proxy adds the client request's {@code X-Forwarded-For},
+ * {@code X-Real-IP} and {@code X-Request-Id}.
  *
- * @param upstream its name; it needs no route
- * @param target path and query
- * @param headers with {@code Host}. Forwarding headers among them are sent as they are
- * @param mayPassProxy if false, every Scrimp LB on the way refuses it as a loop
- * @param timeout until the response is complete
- * @param maxBodyBytes a longer response counts as not valid
+ * @param upstream the name of the upstream, which does not need a route
+ * @param target the path and query
+ * @param headers the headers, including {@code Host}; forwarding headers are sent unchanged
+ * @param mayPassProxy if false, any intermediate Scrimp LB rejects the subrequest as a loop
+ * @param timeout the time limit for the complete response
+ * @param maxBodyBytes the maximum body size; a larger response is treated as invalid
  */
 public record Subrequest(
         String upstream,

@@ -1,12 +1,13 @@
 package io.scrimplb.proxy.filter;
 
-/** A request that waits for something, such as the answer of another server. */
+/** A request that a filter has suspended, for example to wait for another server's response. */
 public interface SuspendedRequest {
     /**
-     * Goes on. Only the first call has an effect, and none if the client has gone. Any thread.
+     * Resumes the request. Does nothing if it was already resumed or the client has disconnected. May be called from
+     * any thread.
      *
-     * @param rest the end of the filter's work. It is called like a filter: it may answer the request, change headers, or suspend it
-     *     again
+     * @param rest the filter's continuation, which can answer the request, edit headers or suspend it again like any
+     *     filter
      */
     void resume(RequestFilter rest);
 }

@@ -3,11 +3,12 @@ package io.scrimplb.proxy.filter;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Token buckets of many clients in a table of fixed size. Each bucket is a single number, the time at which it is full again (the
- * generic cell rate algorithm, ITU-T I.371, in its virtual scheduling form). Any thread, without locks.
+ * A fixed-size, lock-free table of per-client token buckets. Each bucket is stored as the time at which it will be full
+ * again (the virtual scheduling form of the generic cell rate algorithm, ITU-T I.371). Thread-safe.
  *
- * <p>A client can be in one of {@link #WAYS} places. If all are taken, the bucket that is full first is given up. Its client then has
- * a full bucket, which it nearly had anyway, so whoever is limited stays limited.
+ * <p>Each client maps to {@link #WAYS} slots. If all are occupied, the bucket with the most tokens is evicted. An
+ * evicted client starts again with a full bucket, so this choice gives away the fewest tokens and keeps throttled
+ * clients throttled.
  */
 public final class TokenBuckets {
     static final int WAYS = 4;
@@ -27,16 +28,16 @@ public final class TokenBuckets {
     }
 
     /**
-     * Takes a token.
+     * Tries to take a token.
      *
-     * @param client hash of the client
-     * @param intervalNanos time in which a token comes back
-     * @param burst number of tokens in a full bucket
-     * @param nowNanos {@link System#nanoTime()}
-     * @return 0, or the time until there is one again
+     * @param client the client's hash
+     * @param intervalNanos the time to refill one token
+     * @param burst the capacity of the bucket
+     * @param nowNanos the current {@link System#nanoTime()}
+     * @return 0 on success, otherwise the nanoseconds until a token is available
      */
     public long take(long client, long intervalNanos, int burst, long nowNanos) {
-        // An event loop's clock may be a little older than the table.
+        // Clamp to 0, because the caller's cached clock value may predate the creation of this table.
         long now = Math.max(0, nowNanos - originNanos);
         int first = (int) (client & sets - 1) * WAYS;
         while (true) {
@@ -48,7 +49,8 @@ public final class TokenBuckets {
             if (wait > 0) {
                 return wait;
             }
-            // If two threads replace the same bucket, one of them counts for the wrong client once.
+            // The bucket and its owner are not updated atomically. At worst, a race charges one request to the wrong
+            // client.
             if (table.compareAndSet(slot * 2 + 1, fullAt, next)) {
                 if (!known) {
                     table.set(slot * 2, client);
@@ -58,7 +60,7 @@ public final class TokenBuckets {
         }
     }
 
-    /** The same result as {@link #take}, without taking a token. */
+    /** Returns the same result as {@link #take} without consuming a token. */
     public long peek(long client, long intervalNanos, int burst, long nowNanos) {
         long now = Math.max(0, nowNanos - originNanos);
         int slot = find(client, (int) (client & sets - 1) * WAYS);
@@ -67,11 +69,12 @@ public final class TokenBuckets {
     }
 
     /**
-     * Takes tokens that the client has used elsewhere. The bucket may become emptier than empty; the client then waits longer.
+     * Deducts tokens that the client used on another load balancer. The bucket may go into debt, which makes the client
+     * wait longer.
      *
-     * @param costNanos time in which the tokens come back
-     * @param usedNanos when they were used, as {@link System#nanoTime()}
-     * @param maxNanos longest time from then until the bucket is full again
+     * @param costNanos the time needed to refill the tokens
+     * @param usedNanos the {@link System#nanoTime()} at which they were used
+     * @param maxNanos the maximum time from {@code usedNanos} until the bucket is full again
      */
     void charge(long client, long costNanos, long usedNanos, long maxNanos) {
         long used = Math.max(0, usedNanos - originNanos);
@@ -89,7 +92,7 @@ public final class TokenBuckets {
         }
     }
 
-    /** The client's place, or the one to take for it. */
+    /** Returns the client's slot, or the slot to evict if the client has none. */
     private int find(long client, int first) {
         int soonest = first;
         for (int slot = first; slot < first + WAYS; slot++) {

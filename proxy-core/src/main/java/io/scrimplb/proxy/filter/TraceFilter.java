@@ -9,14 +9,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Begins a trace for requests that belong to none (W3C Trace Context, 3.2 and 4.3). A valid {@code traceparent} passes unchanged, because
- * the proxy records no spans itself.
+ * Starts a trace for requests that are not part of one (W3C Trace Context, 3.2 and 4.3). A valid {@code traceparent} is
+ * forwarded unchanged, because the proxy records no spans itself.
  */
 public record TraceFilter() implements RequestFilter {
     private static final String TRACE_PARENT = "traceparent";
     private static final HeaderEdit NO_STATE = HeaderEdit.remove("tracestate");
 
-    /** Version, trace id, parent id and flags, with the hyphens between them. */
+    /** Length of a {@code traceparent} value: version, trace ID, parent ID and flags, separated by hyphens. */
     private static final int LENGTH = 2 + 1 + 32 + 1 + 16 + 1 + 2;
 
     private static final int TRACE_ID = 3;
@@ -32,13 +32,16 @@ public record TraceFilter() implements RequestFilter {
     public @Nullable LocalReply apply(FilteredRequest request) {
         if (!isTraced(ParsedRequest.of(request).head())) {
             request.editRequest(HeaderEdit.set(TRACE_PARENT, next()));
-            // It belongs to the trace that could not be read.
+            // Remove tracestate, which belongs to the invalid traceparent.
             request.editRequest(NO_STATE);
         }
         return null;
     }
 
-    /** Marked as sampled. Otherwise most applications would record nothing. */
+    /**
+     * Generates a {@code traceparent} value. It is flagged as sampled, because most applications would otherwise record
+     * nothing.
+     */
     private static String next() {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         return "00-" + hex(random.nextLong()) + hex(random.nextLong() | 1) + '-' + hex(random.nextLong() | 1) + "-01";
@@ -68,7 +71,7 @@ public record TraceFilter() implements RequestFilter {
         if (length < LENGTH || !isHex(b, from, from + 2) || (b[from] == 'f' && b[from + 1] == 'f')) {
             return false;
         }
-        // Later versions may add fields.
+        // Version 00 of traceparent has a fixed length. Accept extra fields in later versions.
         boolean first = b[from] == '0' && b[from + 1] == '0';
         return (length == LENGTH || (!first && b[from + LENGTH] == '-'))
                 && b[from + TRACE_ID - 1] == '-'
@@ -79,7 +82,7 @@ public record TraceFilter() implements RequestFilter {
                 && isHex(b, from + FLAGS, from + LENGTH);
     }
 
-    /** Whether it is hexadecimal and not only zeros. */
+    /** Returns whether the bytes are hexadecimal digits and not all zeros. */
     private static boolean isId(byte[] b, int from, int to) {
         boolean zero = true;
         for (int i = from; i < to; i++) {

@@ -8,13 +8,14 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that the other load balancers have not heard of, by client, in a table of fixed size. If there is no room, the clients
- * that are closest to their limit stay. Any thread may add, without locks; one thread takes.
+ * A fixed-size table of per-client request counts that have not yet been reported to other load balancers. When it is
+ * full, it keeps the clients that are closest to their limit. Any thread may add entries without locking, but only one
+ * thread may remove them.
  */
 final class UnreportedUsage {
     private static final int WAYS = 4;
 
-    /** A count that has been taken. It stays negative, whatever is added. */
+    /** Marks a count as already reported. The value stays negative even if it is incremented. */
     private static final int TAKEN = Integer.MIN_VALUE;
 
     private static final class Entry {
@@ -22,7 +23,7 @@ final class UnreportedUsage {
         final long client;
         final AtomicInteger requests = new AtomicInteger(1);
 
-        /** The part of its bucket that the client has used, 0 to 1. */
+        /** The fraction of the client's token bucket that is used up, from 0 to 1. */
         volatile float used;
 
         Entry(long limit, long client, float used) {
@@ -32,18 +33,18 @@ final class UnreportedUsage {
         }
     }
 
-    /** An entry as it was at one moment. */
+    /** A snapshot of an entry, for sorting. */
     private record Candidate(int slot, Entry entry, float used) {}
 
     private final AtomicReferenceArray<@Nullable Entry> slots;
     private volatile boolean empty = true;
 
-    /** @param clients a power of two */
+    /** @param clients the capacity, which must be a power of two */
     UnreportedUsage(int clients) {
         slots = new AtomicReferenceArray<>(clients);
     }
 
-    /** Counts one request. If two threads race for a place, one request may go unreported. */
+    /** Counts one request. If two threads race for a slot, one request may go unreported. */
     void add(long limit, long client, float used) {
         int first = (int) (client & slots.length() / WAYS - 1) * WAYS;
         int weakest = -1;
@@ -66,7 +67,7 @@ final class UnreportedUsage {
         }
     }
 
-    /** Number of clients. */
+    /** Returns the number of clients with unreported requests. */
     int size() {
         int size = 0;
         for (int slot = 0; !empty && slot < slots.length(); slot++) {
@@ -75,7 +76,7 @@ final class UnreportedUsage {
         return size;
     }
 
-    /** Removes some clients, those that are closest to their limit first. */
+    /** Removes and returns up to {@code most} entries, preferring the clients that are closest to their limit. */
     List<ClientRates.Usage> take(int most) {
         if (empty) {
             return List.of();

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A text with the placeholders {@code {client}}, {@code {host}}, {@code {path}} and {@code {query}}. A backslash makes a following dollar
- * sign, percent sign or opening brace plain text. Immutable.
+ * An immutable string template with the placeholders {@code {client}}, {@code {host}}, {@code {path}} and {@code
+ * {query}}. A backslash escapes a following dollar sign, percent sign or opening brace.
  */
 public final class ValueTemplate {
     static final String CLIENT = "{client}";
@@ -21,31 +21,37 @@ public final class ValueTemplate {
     private static final String QUERY = "{query}";
     private static final List<String> PLACEHOLDERS = List.of(CLIENT, HOST, PATH, QUERY);
 
-    /** Escapes, and whatever looks like a variable. JSON, percent-encoding and most passwords do not. */
+    /**
+     * Matches escape sequences and anything that looks like a variable. It does not match JSON, percent-encoding or
+     * most passwords.
+     */
     private static final Pattern SPECIAL = Pattern.compile(String.join(
             "|",
             "\\\\[$%{]",
-            // nginx
+            // Variables in nginx syntax.
             "(?<![A-Za-z0-9])\\$[A-Za-z_]\\w*",
             "\\$(?:[a-z]+_[a-z_]+|host|uri|args|scheme)\\b",
             "\\$\\{[a-z_]+}",
-            // Ours, Caddy, and templates of Go
+            // Placeholders in Scrimp LB, Caddy and Go template syntax.
             "(?<!\\$)\\{(?:[A-Za-z_]+|(?:[a-z_]+\\.|[$>?])[^{}\\s\"]+)}",
             "\\{\\{[^{}]*}}",
-            // HAProxy, Apache and Envoy
+            // Variables in HAProxy, Apache and Envoy syntax.
             "%\\[[^]]*]",
             "%\\{[^}]*}",
             "%(?:[cfs][ip]|ID|H[MPQU]|Ts)\\b",
             "%(?![A-F]{2}[A-Z]*%)[A-Z_]{3,}(?:\\([^)]*\\))?%"));
 
-    /** Has the placeholders between the literal parts: one at each odd index. */
+    /** Literal text at even indexes, and placeholders at odd indexes. */
     private final List<String> parts;
 
     private ValueTemplate(List<String> parts) {
         this.parts = List.copyOf(parts);
     }
 
-    /** @throws IllegalArgumentException if the text has a variable of another proxy; the message says what to write */
+    /**
+     * @throws IllegalArgumentException if the text uses another proxy's variable syntax; the message suggests a
+     *     replacement
+     */
     public static ValueTemplate parse(String text) {
         List<String> parts = new ArrayList<>();
         StringBuilder literal = new StringBuilder();
@@ -89,13 +95,13 @@ public final class ValueTemplate {
                 : "there are " + String.join(", ", PLACEHOLDERS);
     }
 
-    /** The text if it has no placeholder, else null. */
+    /** Returns the text if it has no placeholders, otherwise null. */
     @Nullable
     String constant() {
         return parts.size() == 1 ? parts.get(0) : null;
     }
 
-    /** The text for a request; null if it is longer than {@code maxChars}. */
+    /** Expands the template for a request. Returns null if the result is longer than {@code maxChars}. */
     @Nullable
     String expand(RequestHead head, InetAddress client, int maxChars) {
         StringBuilder text = new StringBuilder();
@@ -103,7 +109,7 @@ public final class ValueTemplate {
             String part = i % 2 == 0 ? parts.get(i) : value(parts.get(i), head, client);
             boolean besidePath = i > 0 && parts.get(i % 2 == 1 ? i : i - 1).equals(PATH);
             if (besidePath && part.startsWith("/") && !text.isEmpty() && text.charAt(text.length() - 1) == '/') {
-                // Two slashes could begin the name of another host.
+                // Avoid "//", which could be interpreted as the start of a host name.
                 part = part.substring(1);
             }
             if (text.length() + part.length() > maxChars) {
@@ -123,7 +129,9 @@ public final class ValueTemplate {
         };
     }
 
-    /** Begins with one slash. Browsers take what follows two for another host. */
+    /**
+     * Returns the request path with exactly one leading slash, because browsers treat "//" as the start of a host name.
+     */
     private static String path(RequestHead head) {
         int start = head.pathStart;
         while (start < head.pathEnd && (head.bytes[start] == '/' || head.bytes[start] == '\\')) {

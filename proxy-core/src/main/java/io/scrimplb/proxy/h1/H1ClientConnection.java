@@ -31,21 +31,26 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads requests from a client's HTTP/1.x connection, one after the other, and closes the connection when it is time. The responses
- * are written by {@link H1ClientStream}.
+ * Reads sequential requests from a client's HTTP/1.x connection and manages the connection's lifetime. Responses are
+ * written by {@link H1ClientStream}.
  *
- * <p>Bytes that arrive too early wait in one bounded buffer: pipelined requests, or a body before there is a connection to an
- * endpoint. When the buffer is full, reading stops. One case exceeds the bound: when a client ends its output, epoll delivers
- * everything that the kernel holds. An idle connection has no buffer.
+ * <p>Input that cannot be processed yet, such as pipelined requests, is buffered. Reading stops when the buffer reaches
+ * its size limit. An idle connection has no buffer.
+ *
+ * <p>A half-close by the client can push the buffer past its limit, because the epoll transport then delivers all
+ * remaining input at once.
  */
 public final class H1ClientConnection extends SweepableHandler {
-    /** Bytes that may wait before reading stops. */
+    /** Amount of buffered input above which reading stops. */
     private static final int MAX_WAITING_BYTES = 64 * 1024;
 
-    /** Part of the budget for buffers that may wait after the client has ended its output. The buffer needs as much again to grow. */
+    /**
+     * When a client half-closes, all its pending input is delivered at once. This divisor limits that input to a
+     * quarter of the buffer budget, which leaves room for the temporary copy made while the buffer grows.
+     */
     private static final int HALF_CLOSED_PART = 4;
 
-    /** A connection that has sent no more than this is closed without asking the kernel whether it has left. */
+    /** A connection that has sent at most this many bytes is closed without checking the kernel for unsent data. */
     private static final int SHORT_OUTPUT_BYTES = 16 * 1024;
 
     private enum Phase {
@@ -55,7 +60,7 @@ public final class H1ClientConnection extends SweepableHandler {
         BODY,
         /** The request is read, but its response is not finished. */
         RESPONSE,
-        /** Closed, or left to another handler. */
+        /** The connection is closed or has been handed to another handler. */
         GONE
     }
 
@@ -70,13 +75,13 @@ public final class H1ClientConnection extends SweepableHandler {
     private @Nullable Exchange exchange;
     private Phase phase = Phase.HEAD;
 
-    /** Whether {@link #advance} is running. An exchange calls it again from inside. */
+    /** Whether {@link #advance} is running. Guards against reentrant calls from the exchange. */
     private boolean advancing;
 
     /** Whether the client has ended its output (half-close). */
     private boolean inputEnded;
 
-    /** @param tls null in clear text */
+    /** @param tls the TLS session, or null for a plaintext connection */
     public H1ClientConnection(H1Resources h1, ListenerHandle listener, @Nullable TlsSession tls) {
         this.h1 = h1;
         this.listener = listener;
@@ -96,7 +101,8 @@ public final class H1ClientConnection extends SweepableHandler {
     public void channelActive(ChannelHandlerContext context) {
         watch.restart(h1.loop.tick());
         h1.loop.addToSweep(this);
-        // With TLS, a half-close without close_notify is a truncation.
+        // Allow a half-close only without TLS. With TLS, an end of input without close_notify means that the data was
+        // truncated.
         allowHalfClose(context.channel(), !encrypted);
     }
 
@@ -176,7 +182,7 @@ public final class H1ClientConnection extends SweepableHandler {
 
     // ---- Reading requests
 
-    /** Processes the waiting bytes as far as possible, then decides whether to read more. */
+    /** Processes as much buffered input as possible, then decides whether to read more. */
     void advance() {
         if (advancing) {
             return;
@@ -208,7 +214,7 @@ public final class H1ClientConnection extends SweepableHandler {
         }
     }
 
-    /** After a half-close, the client still gets the responses to its complete requests. */
+    /** Closes a half-closed connection once all its complete requests have been answered. */
     private void closeWhenAnswered() {
         Exchange current = exchange;
         if (current == null) {
@@ -233,7 +239,8 @@ public final class H1ClientConnection extends SweepableHandler {
         RequestHead head = h1.exchanges.requestHead();
         if (!heads.read(in, h1, head, h1.context.snapshot().limits())) {
             LocalReply refusal = heads.refusal();
-            // With TLS, only ALPN can choose HTTP/2 (RFC 9113, 3.2).
+            // Switch to HTTP/2 if a cleartext connection starts with the HTTP/2 preface. TLS connections must negotiate
+            // HTTP/2 through ALPN instead (RFC 9113, 3.2).
             if (refusal != null
                     && !encrypted
                     && stream.bytesInBeforeHead() == 0
@@ -254,11 +261,11 @@ public final class H1ClientConnection extends SweepableHandler {
         return true;
     }
 
-    /** The client started with HTTP/2, because it knows that the proxy speaks it (RFC 9113, 3.3). */
+    /** Switches to HTTP/2 for a client that connected with prior knowledge (RFC 9113, 3.3). */
     private void becomeHttp2() {
         ChannelPipeline pipeline = context().pipeline();
         ByteBuf waiting = leaveWithInput();
-        // The next handler counts these bytes again.
+        // Subtract the unprocessed bytes, because the HTTP/2 handler will count them again.
         stream.countIn(-waiting.readableBytes());
         ChannelInboundHandler next = h1.http2(listener);
         pipeline.addLast(next);
@@ -290,7 +297,7 @@ public final class H1ClientConnection extends SweepableHandler {
         Exchange current = exchange;
         boolean read;
         if (current == null) {
-            // The size of a head has its own limit.
+            // While reading a head, the buffer size need not be checked, because the head size limit already bounds it.
             read = stream.isWritable();
         } else {
             read = input.size() <= MAX_WAITING_BYTES && !current.endpointIsFull();
@@ -306,7 +313,7 @@ public final class H1ClientConnection extends SweepableHandler {
         return input.size();
     }
 
-    // ---- The end of exchanges and of the connection
+    // ---- Ending exchanges and closing the connection
 
     void forgetExchange() {
         exchange = null;
@@ -323,18 +330,19 @@ public final class H1ClientConnection extends SweepableHandler {
             return;
         }
         watch.restart(h1.loop.now());
-        // A response that began before the connection had to close has invited one more request.
+        // Wait for the next request if the response promised keep-alive. If draining has started since that promise,
+        // the client may still be allowed one last request.
         if (persistent && (!mustClose() || (!inputEnded && h1.context.lastRequestNanos() > 0))) {
             phase = Phase.HEAD;
             stream.flush();
             advance();
         } else {
-            // The client may be sending the rest of this request, or already the next one.
+            // Use a lingering close if the client may still be sending this request or may have started the next one.
             close(persistent || !requestRead || !input.isEmpty());
         }
     }
 
-    /** Whether the connection must not take another request. */
+    /** Returns whether the connection must close instead of accepting another request. */
     boolean mustClose() {
         return h1.context.drains(listener) || (inputEnded && input.isEmpty());
     }
@@ -375,7 +383,7 @@ public final class H1ClientConnection extends SweepableHandler {
         return stream.bytesOut() > SHORT_OUTPUT_BYTES && LingeringClose.waitsInKernel(channel);
     }
 
-    /** Leaves the channel to another handler and returns the bytes that wait. */
+    /** Removes this handler so that another can take over the channel, and returns the unprocessed input. */
     ByteBuf leaveWithInput() {
         exchange = null;
         leave();
@@ -403,7 +411,8 @@ public final class H1ClientConnection extends SweepableHandler {
         }
         Exchange current = exchange;
         if (inputEnded && watch.still(stream.pendingMark() + stream.bytesOut(), nowNanos) > deadlines.clientIdle()) {
-            // Most clients that end their output have gone, and nobody waits for the response.
+            // Close a half-closed connection that has made no progress for the idle timeout. The client has most likely
+            // disconnected and is not waiting for the response.
             context().close();
         } else if (current != null) {
             current.sweep(nowNanos);
@@ -417,7 +426,8 @@ public final class H1ClientConnection extends SweepableHandler {
             if (stream.isWritable()) {
                 context().channel().close();
             } else {
-                // The client has stopped reading. A clean end would hide that the response is incomplete.
+                // The client has stopped reading. Reset the connection, because a normal close would make the truncated
+                // response look complete.
                 LingeringClose.reset(context().channel());
             }
         }
@@ -470,7 +480,7 @@ public final class H1ClientConnection extends SweepableHandler {
         Exchange current = exchange;
         long unsent = (current == null ? 0 : current.unsentBytes())
                 + LingeringClose.pendingBytes(context().channel());
-        // All bytes that came, except those that wait. Those of the head are too few to matter.
+        // Count all transferred bytes, minus the bytes still buffered. Heads are too small to matter.
         return stream.bytesIn() + stream.bytesOut() - unsent;
     }
 

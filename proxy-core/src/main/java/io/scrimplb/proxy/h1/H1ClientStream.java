@@ -24,8 +24,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes responses to an HTTP/1.x connection, and counts the bytes of both directions. Each {@link H1ClientConnection} has one, for
- * all its requests.
+ * Writes responses to an HTTP/1.x connection and counts the bytes in both directions. Each {@link H1ClientConnection}
+ * uses one instance for all its requests.
  */
 final class H1ClientStream implements ClientStream {
     private final H1Resources h1;
@@ -37,7 +37,10 @@ final class H1ClientStream implements ClientStream {
     private @Nullable ClientPeer peer;
     private @Nullable BoundConnections bound;
 
-    /** The key of the client, or empty if its requests are not paced; null until the first request. */
+    /**
+     * The key under which the request pacer tracks this client. Empty if the client's requests are never delayed by a
+     * pacer, and null until the first request.
+     */
     private @Nullable OptionalLong pacedClient;
 
     private long received;
@@ -52,12 +55,12 @@ final class H1ClientStream implements ClientStream {
         this.sending = tls == null ? h1.loop.sending() : h1.loop.encrypting();
     }
 
-    /** The first byte of a request head is about to be read. */
+    /** Called before the first byte of a request head is read. */
     void headBegins() {
         bytesInBeforeHead = bytesIn();
     }
 
-    /** A request was read, and an exchange begins. */
+    /** Resets the response framing for a new exchange. */
     void requestBegins() {
         framing.reset();
     }
@@ -120,7 +123,7 @@ final class H1ClientStream implements ClientStream {
 
     @Override
     public void cut(boolean clientStalls) {
-        // If the response lasts until the connection ends, only a reset shows that it is incomplete.
+        // For a close-delimited response, only a TCP reset shows the client that it is incomplete.
         if (clientStalls || framing.closeDelimited()) {
             LingeringClose.reset(channel());
         } else {
@@ -135,7 +138,7 @@ final class H1ClientStream implements ClientStream {
         flush();
         Channel client = channel();
         ByteBuf early = connection.leaveWithInput();
-        // The relay counts these bytes again.
+        // Subtract these bytes, because the relay will count them a second time.
         countIn(-early.readableBytes());
         new ByteRelay(h1.loop, client, endpoint.detach(), idleNanos, upgrade)
                 .start(early, afterHead.readRetainedSlice(afterHead.readableBytes()));
@@ -242,7 +245,7 @@ final class H1ClientStream implements ClientStream {
 
     @Override
     public long bytesTaken() {
-        // Waiting bytes may be encrypted, which makes them slightly more.
+        // This is approximate, because pending bytes may include TLS overhead.
         return bytesOut - LingeringClose.pendingBytes(channel());
     }
 

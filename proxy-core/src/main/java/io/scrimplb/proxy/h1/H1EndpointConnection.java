@@ -35,16 +35,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP/1.1 connection to an endpoint. Serves one exchange at a time, and waits in a pool between them. Sends requests, and parses
- * and checks the responses.
+ * An HTTP/1.1 connection to an endpoint. It sends requests, and parses and checks the responses. It serves one exchange
+ * at a time and is pooled while idle.
  *
- * <p>HTTP/1.1 matches responses to requests only by their order. Surplus bytes after a response would therefore become the response to the
- * next request, which is usually that of another client. So a connection is reused only if it {@link #isClean}.
+ * <p>HTTP/1.1 matches responses to requests only by their order. Surplus bytes after a response would be taken as the
+ * response to the next request, which usually comes from another client. A connection is therefore reused only if
+ * {@link #isClean} returns true.
  */
 final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         implements EndpointStream, PendingConnection, ConnectionPools.Connection, BoundConnections.Connection {
     private enum State {
-        /** Nothing of a response has arrived. */
+        /** No response bytes have arrived yet. */
         QUIET,
         HEAD,
         BODY
@@ -74,20 +75,29 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private boolean closing;
     private long idleSinceNanos;
 
-    /** Whether this connection has added {@code Connection: close} to the request, because its endpoint sends surplus bytes. */
+    /**
+     * Whether {@code Connection: close} was added to the request because the endpoint recently sent extra bytes beyond
+     * the end of a response.
+     */
     private boolean distrusted;
 
-    /** Whether the last request and its response were both complete, so that any further bytes count as surplus. */
+    /**
+     * Whether the last request and its response were both complete, so that any further bytes from the endpoint are a
+     * protocol violation.
+     */
     private boolean finished;
 
-    /** Set while the end of a response is reported on an encrypted connection. The TLS engine may still hold bytes that follow it. */
+    /**
+     * True while a TLS connection is notifying the exchange that the response has ended. The connection must not be
+     * reused during that call, because the TLS engine may still hold bytes that follow the response.
+     */
     private boolean decrypting;
 
-    /** Whether the connection enters the pool as soon as {@link #decrypting} ends. */
+    /** Whether the connection should be returned to the pool as soon as {@link #decrypting} becomes false. */
     private boolean awaitsPool;
 
     /**
-     * @param exchange the first to serve; null for none
+     * @param exchange the first exchange to serve, or null
      * @param encrypts whether the channel has a TLS handler
      */
     H1EndpointConnection(H1Resources h1, EndpointState endpoint, @Nullable Exchange exchange, boolean encrypts) {
@@ -319,7 +329,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         h1.loop.tick();
         Exchange waiting = exchange;
         if (waiting == null) {
-            // Another endpoint was quicker. A single worker would wait for a request here, and serve nobody else.
+            // Close this connection, because the request has gone to another endpoint that connected first. Left idle,
+            // it could block a single-threaded server, which would wait for a request on it.
             endpoint.connected(h1.loop.now());
             close();
         } else {
@@ -370,7 +381,10 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** A correct server may send 408 before it closes an idle connection (RFC 9110, 15.5.9). */
+    /**
+     * Returns whether the input starts with a 408, which a server may legitimately send before closing an idle
+     * connection (RFC 9110, 15.5.9).
+     */
     private static boolean isIdleTimeout(ByteBuf in) {
         String start = in.toString(in.readerIndex(), Math.min(in.readableBytes(), STATUS_BYTES), US_ASCII);
         return start.startsWith("HTTP/1.") && start.endsWith(" 408");
@@ -403,15 +417,18 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         } else if (head.status < 200) {
             current.interimResponse(head);
         } else {
-            // A distrusted endpoint announces a close only because we asked for it. Treat the connection as persistent,
-            // so that surplus bytes are still recorded.
+            // The proxy adds "Connection: close" to requests for an endpoint that recently sent extra bytes after a
+            // response. Treat such a connection as keep-alive anyway. Extra bytes are recorded only on keep-alive
+            // connections, and we need to know whether they continue.
             keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
             boolean announcesBody = head.lines.contentLength != 0 && head.status != 204 && head.status != 304;
             current.responseHead(head, body);
             if (body.done() && exchange == current) {
                 if (announcesBody && channel != null) {
-                    // This is a response to HEAD. Many applications send the body anyway, in a second write.
+                    // This is a response to HEAD. Many applications wrongly send the body anyway, in a second write.
+                    // Prompt the endpoint to send any such bytes now, so that they are noticed before the connection is
+                    // reused.
                     closing |= !UnreadInput.solicit(channel);
                 }
                 responseEnded(current, in.isReadable());
@@ -461,7 +478,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         closing |= unreadBytes;
         exchange = null;
         state = State.QUIET;
-        // The call below may start the client's next request, which looks for a connection at once.
+        // The call below may start the client's next request. That request must not reuse this connection while the TLS
+        // engine may still hold unread bytes.
         decrypting = encrypts;
         current.responseEnd(this, keepAlive && !lost, body.trailers());
         decrypting = false;
@@ -518,7 +536,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event == ChannelOutputShutdownEvent.INSTANCE) {
-            // A write failed, after an exception. What the endpoint sent before can still be read.
+            // A write failed, and its exception has already been reported. Data that the endpoint has sent can still be
+            // read.
             lost = false;
             closing = true;
             output.end();
@@ -541,7 +560,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (cause instanceof IOException) {
-            // An event follows: Netty closes the channel after a failed read, and its output after a failed write.
+            // Do not close here, because Netty follows up with an event that is handled separately. It closes the
+            // channel after a failed read, and shuts down the output after a failed write.
             lost = true;
             return;
         }

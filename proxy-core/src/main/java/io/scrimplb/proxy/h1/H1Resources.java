@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * loop.
  */
 public final class H1Resources implements Exchange.Connector {
-    /** Most heads are smaller. */
+    /** Number of bytes covered by the first search for the end of a message head. Most heads are shorter than this. */
     private static final int USUAL_HEAD_BYTES = 2 * 1024;
 
     final Loop loop;
@@ -39,7 +39,10 @@ public final class H1Resources implements Exchange.Connector {
     private final EventLoops loops;
     private final Function<ListenerHandle, ChannelInboundHandler> http2;
 
-    /** @param http2 creates the handler for a client that starts with HTTP/2. The handler gets the bytes after the first empty line */
+    /**
+     * @param http2 creates the handler for a client that sends the HTTP/2 connection preface. The handler receives
+     *     everything after the preface's first empty line
+     */
     public H1Resources(
             EventLoops loops, Exchange.Pool exchangePool, Function<ListenerHandle, ChannelInboundHandler> http2) {
         this.loops = loops;
@@ -56,12 +59,12 @@ public final class H1Resources implements Exchange.Connector {
     }
 
     /**
-     * Finds the end of a head and copies the head to {@link ExchangeResources#headBytes}. First copies only as many bytes as a usual
-     * head has, to avoid copying the body or further requests again and again.
+     * Finds the end of a message head and copies the head to {@link ExchangeResources#headBytes}. The first attempt
+     * copies only enough bytes for a typical head. This avoids repeatedly copying the body or pipelined requests.
      *
-     * @param scanned number of bytes that were searched before
-     * @param length number of bytes to search
-     * @return index after the head, or -1 if its end is not there
+     * @param scanned the number of bytes already searched
+     * @param length the number of bytes to search
+     * @return the index after the head, or -1 if the head is incomplete
      */
     int findHead(ByteBuf in, int scanned, int length) {
         byte[] bytes = exchanges.headBytes(length);
@@ -76,15 +79,15 @@ public final class H1Resources implements Exchange.Connector {
     }
 
     /**
-     * Finds the first empty line. Accepts every form of line end, since the parser refuses the wrong ones.
+     * Finds the first empty line. Any line ending is accepted here, since the parser rejects invalid endings later.
      *
-     * @param from where to start; the bytes before were searched already
-     * @return index after the empty line, or -1 if there is none
+     * @param from the index of the first byte not yet searched
+     * @return the index after the empty line, or -1 if there is none
      */
     public static int headEnd(byte[] b, int from, int length) {
         for (int i = from; i < length; i++) {
             if (b[i] > '\r') {
-                // An empty line cannot end with the next byte either.
+                // Skip the next byte, which cannot be the end of an empty line.
                 i++;
             } else if (b[i] == '\n' && i > 0) {
                 byte before = b[i - 1];
@@ -123,9 +126,9 @@ public final class H1Resources implements Exchange.Connector {
     }
 
     /**
-     * The HTTP/1.1 handler for an encrypted connection to an endpoint. It needs a channelActive event.
+     * Creates the HTTP/1.1 handler for a TLS connection to an endpoint. The caller must fire channelActive on it.
      *
-     * @param exchange the first to serve; null if it no longer waits
+     * @param exchange the first exchange to serve, or null if it is no longer waiting
      */
     public ChannelHandler speaking(Endpoint endpoint, @Nullable Exchange exchange) {
         return new H1EndpointConnection(this, endpoint.state(), exchange, true);
@@ -136,12 +139,12 @@ public final class H1Resources implements Exchange.Connector {
         exchanges.unexpectedFailure(cause);
     }
 
-    /** The reply to a client whose request could not be read. The caller closes the connection. */
+    /** Renders the reply for a request that could not be parsed. The caller must close the connection. */
     public byte[] refusal(LocalReply reply) {
         return reply.render(false, exchanges.requestIds().next(), false, true);
     }
 
-    /** Keeps an idle connection for a later request, or closes it. */
+    /** Returns a connection to the pool, or closes it if it cannot be reused. */
     void keep(H1EndpointConnection connection) {
         if (connection.endpoint().retired()
                 || context.draining()

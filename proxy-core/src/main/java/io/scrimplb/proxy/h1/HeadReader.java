@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads request heads from the input of one connection, and enforces their limits. */
 final class HeadReader {
-    /** Empty lines to ignore before a request line (RFC 9112, 2.2). */
+    /** Maximum number of empty lines ignored before a request line (RFC 9112, 2.2). */
     private static final int MAX_EMPTY_LINES = 4;
 
     private static final LocalReply NO_REQUEST_LINE = LocalReply.badRequest("invalid data instead of a request line");
@@ -55,7 +55,7 @@ final class HeadReader {
         return refusal == null;
     }
 
-    /** Why the head was refused; null if it is only incomplete. */
+    /** Returns the error reply if the head was rejected, or null if it is merely incomplete. */
     @Nullable
     LocalReply refusal() {
         return refusal;
@@ -69,7 +69,7 @@ final class HeadReader {
                 && Arrays.equals(bytes, 0, HTTP2_HEAD.length, HTTP2_HEAD, 0, HTTP2_HEAD.length);
     }
 
-    /** When the first byte of the current or last head arrived, as {@link System#nanoTime()}. */
+    /** Returns the {@link System#nanoTime()} at which the first byte of the most recent head arrived. */
     long beginNanos() {
         return beginNanos;
     }
@@ -79,7 +79,7 @@ final class HeadReader {
         return scanned == 0;
     }
 
-    /** @return whether there are bytes after them */
+    /** @return whether any input remains after the empty lines */
     private boolean skipEmptyLines(ByteBuf in) {
         while (scanned == 0 && in.isReadable()) {
             int at = in.readerIndex();

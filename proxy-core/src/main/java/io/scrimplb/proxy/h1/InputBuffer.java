@@ -20,12 +20,12 @@ final class InputBuffer {
         return bytes.readableBytes();
     }
 
-    /** Bytes of memory that the buffer takes. */
+    /** Returns the memory allocated for the buffer, in bytes. */
     int capacity() {
         return bytes.capacity();
     }
 
-    /** Adds bytes and takes over their buffer. */
+    /** Appends bytes, taking ownership of their buffer. */
     void append(ByteBuf more, ByteBufAllocator allocator) {
         if (isEmpty()) {
             drop();
@@ -43,7 +43,7 @@ final class InputBuffer {
         more.release();
     }
 
-    /** Removes the bytes. The caller releases them. */
+    /** Removes and returns the buffered bytes, which the caller must release. */
     ByteBuf take() {
         ByteBuf taken = bytes;
         bytes = Unpooled.EMPTY_BUFFER;

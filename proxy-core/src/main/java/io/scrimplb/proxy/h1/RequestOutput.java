@@ -11,7 +11,7 @@ import io.scrimplb.proxy.transport.SendBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Writes requests to an HTTP/1.1 connection, and puts a body into chunks if its length is unknown. */
+/** Writes requests to an HTTP/1.1 connection, using chunked encoding for bodies of unknown length. */
 final class RequestOutput {
     private static final byte[] CLOSE = "Connection: close\r\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -28,7 +28,7 @@ final class RequestOutput {
         channel = to;
     }
 
-    /** The endpoint has closed its input. Discards everything from now on. */
+    /** Discards all further output because the endpoint has stopped reading. */
     void end() {
         ended = true;
     }
@@ -70,7 +70,7 @@ final class RequestOutput {
         return length;
     }
 
-    /** @param part is released by this output */
+    /** @param part the data, which this method releases */
     void body(ByteBuf part, boolean last) {
         Channel open = channel;
         if (!framesBody || open == null) {

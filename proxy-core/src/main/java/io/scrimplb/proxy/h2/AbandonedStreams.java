@@ -6,22 +6,28 @@ import java.net.InetAddress;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Counts the streams that each client gives up without a response, over all its connections. Otherwise it could escape the
- * {@link AbuseGuard} by dropping each connection after a hundred requests. Belongs to one event loop.
+ * Counts the streams that each client abandons before a response, across all its connections. Without this, a client
+ * could evade the {@link AbuseGuard} by reconnecting every hundred requests. Confined to one event loop.
  */
 public final class AbandonedStreams {
-    /** Streams at once: all those of four full connections. */
+    /** Number of streams that a client may abandon in a burst. It is four times the stream limit of one connection. */
     static final int BURST = 4 * H2Limits.MAX_STREAMS;
 
-    /** A stream that has waited so long when its connection ends does not count. It may be a long poll. */
+    /**
+     * A stream that is still open when its connection closes counts as abandoned only if it is younger than this. An
+     * older stream may be a legitimate long poll.
+     */
     public static final long PATIENT_NANOS = 1_000_000_000L;
 
-    /** Streams that are remembered. A client that stops is admitted again after a minute at most. */
+    /**
+     * Maximum number of abandoned streams counted against a client. The count drains over time, so the cap ensures that
+     * a blocked client is readmitted within a minute after it stops.
+     */
     private static final int MAX_DEBT = 60 * AbuseGuard.RESETS_PER_SECOND;
 
     private static final long INTERVAL_NANOS = 1_000_000_000L / AbuseGuard.RESETS_PER_SECOND;
 
-    /** With more clients, those that have abandoned least are forgotten. */
+    /** Number of clients tracked. Beyond this, the clients with the lowest counts are evicted. */
     private static final int CLIENTS = 1_024;
 
     private final TokenBuckets buckets = new TokenBuckets(CLIENTS, System.nanoTime());
@@ -35,7 +41,7 @@ public final class AbandonedStreams {
         return buckets.peek(key(client), INTERVAL_NANOS, BURST, nowNanos) > 0;
     }
 
-    /** Multiply-shift hashing, with the good bits at the low end, where the table looks. */
+    /** Hashes a client with multiply-shift hashing. The bits are reversed because the table indexes by the low bits. */
     private long key(InetAddress client) {
         return Long.reverse(ClientAddresses.network(client) * salt);
     }

@@ -6,45 +6,53 @@ import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 
 /**
- * Limits work that a peer causes without a use for it. There are two budgets, one for resets and one for useless frames. Both
- * refill with time and with useful work. A peer that exceeds one gets ENHANCE_YOUR_CALM and loses its connection. Not
- * thread-safe.
+ * Limits the wasted work that a peer can cause. It keeps one budget for stream resets and another for useless frames,
+ * both of which are replenished over time and by useful work. If a peer exceeds either budget, its connection is closed
+ * with ENHANCE_YOUR_CALM. Not thread-safe.
  */
 final class AbuseGuard {
     /**
-     * Resets at once, by the peer (rapid reset, CVE-2023-44487) or by this side when the peer provokes it (MadeYouReset,
-     * CVE-2025-8671). A browser that leaves a page cancels a few dozen requests. Each stream that ends normally pays for
-     * another reset, so a client may cancel every other request.
+     * The number of stream resets that a peer may cause in a burst. It covers resets that the peer sends (Rapid Reset,
+     * CVE-2023-44487) and resets that it provokes (MadeYouReset, CVE-2025-8671).
+     *
+     * <p>The limit leaves room for a browser, which cancels a few dozen requests when it leaves a page. Each stream
+     * that completes normally adds one reset back to the budget.
      */
     static final int RESETS = 200;
 
-    /** Further resets a second. An attack sends thousands. */
+    /** Refill rate of the reset budget. An attack sends thousands of resets per second. */
     static final int RESETS_PER_SECOND = 100;
 
     /**
-     * A client may cancel a stream of this age without charge, as it does at a deadline. The limit of open streams bounds the
-     * rate: 128 streams in 250 ms are 512 a second.
+     * Cancelling a stream that is at least this old, for example on a timeout, does not count against the peer's reset
+     * budget. This is safe because only 128 streams can be open at once, so a peer can cancel at most 512 streams of
+     * this age per second.
      */
     static final long PATIENT_NANOS = 250_000_000L;
 
-    /** Useless frames at once: the floods of CVE-2019-9511 to 9518 and similar. */
+    /** Allowed burst of useless frames. This limits floods such as CVE-2019-9511 to 9518. */
     static final int USELESS_FRAMES = 1000;
 
-    /** Further useless frames a second. */
+    /** Refill rate of the useless-frame budget. */
     static final int USELESS_FRAMES_PER_SECOND = 100;
 
-    /** A SETTINGS frame counts as this many, because it is answered and may change the window of every stream. */
+    /**
+     * Cost of a SETTINGS frame, in useless frames. It is high because the frame must be acknowledged and may change
+     * every stream's window.
+     */
     static final int SETTINGS_COST = 10;
 
     /**
-     * Bytes sent that pay for one useless frame. A peer that sends a WINDOW_UPDATE for every byte exceeds its budget. One that
-     * sends them every 256 bytes, for the stream and the connection, does not.
+     * Each time we send this many bytes, the peer is allowed one more frame that does no useful work. That is enough to
+     * send a WINDOW_UPDATE for both the stream and the connection every 256 bytes. It is not enough to send one for
+     * every byte.
      */
     static final int BYTES_A_FRAME = 128;
 
     /**
-     * Useless frames that each head and each part of a body pays for, however small it is. Peers answer with a WINDOW_UPDATE of
-     * the stream and of the connection. gRPC libraries add a PING to measure the round trip, browsers a priority.
+     * Number of additional control frames that the peer may send for each head or body part forwarded to it, regardless
+     * of size. Peers typically respond with a WINDOW_UPDATE for the stream and another for the connection. gRPC
+     * libraries add a PING to measure the round trip, and browsers add a priority frame.
      */
     static final int FRAMES_A_PART = 4;
 
@@ -61,9 +69,9 @@ final class AbuseGuard {
     }
 
     /**
-     * Counts a frame if it is useless.
+     * Counts a frame against the peer's budget if it does no useful work, such as an empty DATA frame.
      *
-     * @param size of the payload in bytes
+     * @param size the payload size in bytes
      */
     void frame(int size, byte type, int flags, long nowNanos) throws Http2Exception {
         switch (type) {
@@ -75,14 +83,14 @@ final class AbuseGuard {
                 }
             }
             case Http2FrameTypes.HEADERS, Http2FrameTypes.RST_STREAM -> {
-                // Requests are normal; resets have a budget of their own.
+                // Do not count these frames. HEADERS frames do useful work, and stream resets have a separate budget.
             }
             case Http2FrameTypes.SETTINGS -> useless(SETTINGS_COST, nowNanos);
             default -> useless(1, nowNanos);
         }
     }
 
-    /** A stream was reset after it began, or was refused. */
+    /** Charges the reset budget for a stream that was reset or refused. */
     void reset(long nowNanos) throws Http2Exception {
         resets = Math.min(RESETS, resets + (nowNanos - resetsFilledNanos) * (double) RESETS_PER_SECOND / SECOND_NANOS);
         resetsFilledNanos = nowNanos;
@@ -104,17 +112,21 @@ final class AbuseGuard {
         }
     }
 
-    /** A stream ended normally. */
+    /** Credits the reset budget for a stream that completed normally. */
     void served() {
         resets = Math.min(RESETS, resets + 1);
     }
 
-    /** A head or a part of a body goes to the peer. Tiny windows make more frames of it, but not more parts. */
+    /**
+     * Adds a few frames to the peer's control frame budget after a message head or a piece of body was sent to it. The
+     * credit does not depend on the number of DATA frames, because a peer could inflate that number by advertising tiny
+     * flow-control windows.
+     */
     void forwarded() {
         frames = Math.min(USELESS_FRAMES, frames + FRAMES_A_PART);
     }
 
-    /** Data was sent, which the peer answers with WINDOW_UPDATE frames. */
+    /** Credits the frame budget for sent data, which the peer acknowledges with WINDOW_UPDATE frames. */
     void sent(int bytes) {
         frames = Math.min(USELESS_FRAMES, frames + (double) bytes / BYTES_A_FRAME);
     }

@@ -3,14 +3,17 @@ package io.scrimplb.proxy.h2;
 import io.scrimplb.proxy.transport.LingeringClose;
 
 /**
- * Discards the rest of a request that was answered before its end. The stream is reset only after a while (RFC 9113, 8.1),
- * because curl and others lose the response if the reset arrives together with it. A client that ends its request in time gets
- * no reset. Times are {@link System#nanoTime()}; not thread-safe.
+ * Discards the rest of a request body after the response has already been sent.
+ *
+ * <p>RFC 9113, 8.1 allows resetting the stream at once, but curl and other clients lose a response that arrives
+ * together with a reset. The stream is therefore reset only if the client does not finish its request in time.
+ *
+ * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 public final class BodyDiscarder {
     /**
-     * Bytes to discard at most. A client that respects its windows has read the response long before it can send this much. The
-     * limit is for clients that read nothing before they have sent everything.
+     * The stream is reset once this many bytes of the request body have been discarded. Clients normally notice the
+     * response much earlier, because flow control forces them to read while they send.
      */
     static final long MAX_BYTES = 32L * 1024 * 1024;
 
@@ -19,7 +22,7 @@ public final class BodyDiscarder {
     private long receivedNanos;
     private long bytes;
 
-    /** The response is complete and the request is not. */
+    /** Starts discarding. Called when the response completes before the request. */
     public void begin(long nowNanos) {
         begun = true;
         begunNanos = nowNanos;
@@ -30,7 +33,7 @@ public final class BodyDiscarder {
         return begun;
     }
 
-    /** Data came. */
+    /** Counts discarded data. */
     public void add(int size, long nowNanos) {
         bytes += size;
         receivedNanos = nowNanos;

@@ -5,7 +5,7 @@ import io.scrimplb.proxy.routing.Snapshot.Deadlines;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.StallTimer;
 
-/** Tells whether a client's connection has missed one of its deadlines. Times are {@link System#nanoTime()}. */
+/** Detects timeouts on a client's HTTP/2 connection. Times are {@link System#nanoTime()} values. */
 final class ConnectionDeadlines {
     private long readNanos;
     private long frameNanos;
@@ -19,18 +19,18 @@ final class ConnectionDeadlines {
         idleNanos = nowNanos;
     }
 
-    /** Bytes came. */
+    /** Records that bytes were received. */
     void read(long nowNanos) {
         readNanos = nowNanos;
     }
 
-    /** The connection is read again after a pause, for which the client is not to blame. */
+    /** Restarts the read timeouts after the proxy itself paused reading. */
     void resumed(long nowNanos) {
         readNanos = nowNanos;
         frameNanos = nowNanos;
     }
 
-    /** The received bytes have been processed. Called only after the client's first SETTINGS. */
+    /** Updates the frame timeout after input has been processed. Called only after the client's first SETTINGS. */
     void readCompleted(H2Codec codec, long nowNanos) {
         if (!codec.inFrame() || codec.frames() != frames) {
             frames = codec.frames();
@@ -38,12 +38,12 @@ final class ConnectionDeadlines {
         }
     }
 
-    /** A stream has ended. */
+    /** Restarts the idle timeout when a stream ends. */
     void idleSince(long nowNanos) {
         idleNanos = nowNanos;
     }
 
-    /** Whether the client has sent no request for too long. Other frames do not count. */
+    /** Returns whether the idle timeout has expired. Only requests count as activity. */
     boolean idle(long nowNanos, Deadlines deadlines) {
         return idleNanos(nowNanos) > deadlines.clientIdle();
     }
@@ -54,9 +54,11 @@ final class ConnectionDeadlines {
     }
 
     /**
-     * Whether a frame or a field block has been incomplete for too long. Data may be slow as long as some comes.
+     * Returns whether a frame or field block has been incomplete for too long. A DATA frame times out only if no bytes
+     * arrive at all.
      *
-     * @param settingsReceived whether the client's first SETTINGS came; they are due as quickly as a request head
+     * @param settingsReceived whether the client's first SETTINGS frame has arrived; it has the same timeout as a
+     *     request head
      */
     boolean slow(H2Codec codec, boolean settingsReceived, long nowNanos, Deadlines deadlines) {
         if (!codec.inFrame() && settingsReceived) {
@@ -67,7 +69,7 @@ final class ConnectionDeadlines {
                 : nowNanos - frameNanos > deadlines.clientHeader();
     }
 
-    /** Whether the client has read nothing for too long. It may be slow as long as it reads something. */
+    /** Returns whether the client has stopped reading for too long. Any progress restarts the timeout. */
     boolean unread(Channel channel, long nowNanos, Deadlines deadlines) {
         if (channel.isWritable()) {
             unsent.restart(nowNanos);

@@ -29,7 +29,7 @@ final class EncodedFields extends OpaqueHeaders {
         return length;
     }
 
-    /** Netty's codec asks only to tell interim responses from final ones. */
+    /** Returns a placeholder status, since Netty's codec only needs to distinguish interim from final responses. */
     @Override
     public @Nullable CharSequence status() {
         return interim ? INTERIM : FINAL;
@@ -45,7 +45,10 @@ final class EncodedFields extends OpaqueHeaders {
         return false;
     }
 
-    /** Writes such sections, for one connection. The first one tells the peer that the dynamic table stays empty. */
+    /**
+     * Writes pre-encoded field sections for one connection. The first section also tells the peer that the dynamic
+     * table is not used.
+     */
     static final class Encoder implements Http2HeadersEncoder, Http2HeadersEncoder.Configuration {
         private boolean begun;
         private long tableSize = 4096;

@@ -10,26 +10,28 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets the HTTP/2 clients of an event loop take turns when they begin more streams than it can handle: round robin over a queue for each
- * client (fair queuing, Nagle 1987). One read of 3 KB can begin 128 requests. Without this, the loop would work off all reads of a flood
- * before it accepted the next client. Runs on the loop.
+ * Schedules reads fairly when the HTTP/2 clients of an event loop open more streams than it can handle. Each client has
+ * a queue, and the queues are served round robin (fair queuing, Nagle 1987). A single 3 KB read can open 128 streams,
+ * so without this the loop would process an entire flood before accepting another client. Confined to the event loop.
  */
 final class FairReads {
-    /** Streams that the waiting reads may begin in one turn of the loop. Reads begin to wait after twice as many. */
+    /**
+     * Number of new streams per turn. When postponed reads have opened this many streams, the event loop ends the turn
+     * and polls its sockets again. If the count reaches twice this number, new reads are postponed.
+     */
     static final int QUANTUM = 128;
 
-    /** A connection with input that waits. */
+    /** A connection with deferred input. */
     interface Reader {
-        /** Processes the input. */
         void readDeferred();
     }
 
     private final EventLoop loop;
 
-    /** The client whose turn is next comes first. No queue is empty. */
+    /** A non-empty queue of connections per client, in the order in which the clients are served. */
     private final Map<Long, Set<Reader>> waiting = new LinkedHashMap<>();
 
-    /** Streams since the last turn. */
+    /** Number of streams opened since the event loop last began processing the postponed reads. */
     private int begun;
 
     private boolean turnScheduled;
@@ -48,17 +50,17 @@ final class FairReads {
     private void scheduleTurn() {
         if (!turnScheduled) {
             turnScheduled = true;
-            // Netty polls the sockets before it runs a task that is scheduled now.
+            // Use schedule() with no delay, so that Netty polls the sockets for other clients before it runs the task.
             loop.schedule(this::turn, 0, TimeUnit.NANOSECONDS);
         }
     }
 
-    /** Whether a read of this client has to wait. */
+    /** Returns whether a read from this client must be deferred. */
     boolean mustWait(long client) {
         return begun >= 2 * QUANTUM || (!waiting.isEmpty() && waiting.containsKey(client));
     }
 
-    /** Queues a connection. It is read after the sockets have been polled again, at the earliest. */
+    /** Queues a connection. Its input is not processed until the sockets have been polled again. */
     void add(long client, Reader reader) {
         waiting.computeIfAbsent(client, key -> new LinkedHashSet<>()).add(reader);
         scheduleTurn();

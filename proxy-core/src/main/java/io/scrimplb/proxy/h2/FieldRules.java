@@ -5,13 +5,13 @@ import io.scrimplb.proxy.http.HeaderField;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the fields of an HTTP/2 message (RFC 9113, 8.2). A field that passes cannot end a line or begin another one when it is
- * written in HTTP/1.1 form (VU#357312, CVE-2021-31405 and similar).
+ * Validates HTTP/2 fields (RFC 9113, 8.2). A valid field cannot inject line breaks when it is converted to HTTP/1.1
+ * (VU#357312, CVE-2021-31405 and similar).
  */
 final class FieldRules {
     private FieldRules() {}
 
-    /** Checks a regular field, which is any but a pseudo-header field. Returns null if it is valid, else the fault. */
+    /** Validates a field that is not a pseudo-header. Returns an error message, or null if it is valid. */
     static @Nullable String regular(FieldSection in, int field) {
         int nameStart = in.nameStart[field];
         int nameEnd = in.valueStart[field];
@@ -24,7 +24,7 @@ final class FieldRules {
                 : value(in.bytes, nameEnd, in.valueEnd[field]);
     }
 
-    /** Checks the name of a regular field. Returns null if it is valid, else the fault as a constant text. */
+    /** Validates the name of a regular field. Returns a constant error message, or null if it is valid. */
     static @Nullable String name(byte[] b, int start, int end) {
         if (start == end) {
             return "a field without a name";
@@ -40,7 +40,7 @@ final class FieldRules {
         return null;
     }
 
-    /** Checks a value. Returns null if it is valid, else the fault as a constant text. */
+    /** Validates a field value. Returns a constant error message, or null if it is valid. */
     static @Nullable String value(byte[] b, int start, int end) {
         for (int i = start; i < end; i++) {
             if (!Ascii.isValue(b[i])) {
@@ -53,7 +53,7 @@ final class FieldRules {
         return null;
     }
 
-    /** Whether a field belongs to an HTTP/1.x connection, which is forbidden in HTTP/2 (RFC 9113, 8.2.2). */
+    /** Returns whether a field is connection-specific, and therefore forbidden in HTTP/2 (RFC 9113, 8.2.2). */
     private static boolean connectionSpecific(byte[] b, int nameStart, int nameEnd) {
         return switch (nameEnd - nameStart) {
             case 7 -> HeaderField.is(b, nameStart, "upgrade");

@@ -16,18 +16,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of one decoded field section (RFC 9113, 4.3), one after another in a byte array. The HPACK decoder adds them.
- * Fields beyond the limits are dropped, but still decoded to keep the decoder's table right. There is one per event loop, valid
- * until the next section is decoded.
+ * Stores one decoded field section (RFC 9113, 4.3) in a byte array, which the HPACK decoder fills. Fields beyond the
+ * limits are dropped, but are still decoded to keep the HPACK table in sync. Each event loop has one instance, whose
+ * contents are valid until the next section is decoded.
  */
 public final class FieldSection extends OpaqueHeaders {
     /** Bytes that HTTP/1.1 form adds to a field: colon, space, CR and LF. */
     static final int LINE_BYTES = 4;
 
-    /** Smallest size that a {@code cookie} field counts as, so that thousands of empty ones reach the limit. */
+    /** Minimum size charged for a {@code cookie} field, so that thousands of empty cookies still reach the limit. */
     private static final int MIN_FIELD_BYTES = 32;
 
-    /** Most sections are shorter. {@link #begin} releases a larger buffer. */
+    /** Largest buffer retained by {@link #begin}. Most sections are smaller. */
     private static final int KEPT_BYTES = 8 * 1024;
 
     private static final int KEPT_FIELDS = 64;
@@ -72,7 +72,7 @@ public final class FieldSection extends OpaqueHeaders {
         }
     }
 
-    /** Index of the first field with a name, which is in lower case; -1 if there is none. */
+    /** Returns the index of the first field with the given lower-case name, or -1 if there is none. */
     int indexOf(byte[] name) {
         for (int i = 0; i < count; i++) {
             if (Arrays.equals(bytes, nameStart[i], valueStart[i], name, 0, name.length)) {
@@ -82,7 +82,7 @@ public final class FieldSection extends OpaqueHeaders {
         return -1;
     }
 
-    /** Value of the first field with a name, which is in lower case; empty if there is none. */
+    /** Returns the value of the first field with the given lower-case name, or an empty string if there is none. */
     String firstValue(String name) {
         int field = indexOf(name.getBytes(US_ASCII));
         return field < 0 ? "" : new String(bytes, valueStart[field], valueEnd[field] - valueStart[field], ISO_8859_1);
@@ -103,7 +103,10 @@ public final class FieldSection extends OpaqueHeaders {
         return count == 0;
     }
 
-    /** Netty's codec asks only whether this is an interim response, after which another head follows. */
+    /**
+     * Returns a status only for an interim response, since Netty's codec just needs to know whether another head
+     * follows.
+     */
     @Override
     @SuppressWarnings("NullAway")
     public @Nullable CharSequence status() {
@@ -175,7 +178,7 @@ public final class FieldSection extends OpaqueHeaders {
         }
         ByteArrayOutputStream out = new ByteArrayOutputStream(length + LINE_BYTES * (count + 1));
         for (int i = 0; i < count; i++) {
-            // A pseudo-header field fails here, because a name cannot contain a colon.
+            // This check also rejects pseudo-headers in trailers, because a regular field name cannot contain a colon.
             String fault = FieldRules.regular(this, i);
             if (fault != null) {
                 throw new MalformedBodyException("trailer: " + fault);
@@ -192,14 +195,15 @@ public final class FieldSection extends OpaqueHeaders {
     /** Netty's HPACK decoder (RFC 7541), which writes into the {@link FieldSection} of the event loop. One per connection. */
     static final class Decoder extends DefaultHttp2HeadersDecoder {
         /**
-         * Netty would close the connection at its limit. The section has its own, after which the client still gets an answer.
+         * Disables Netty's header size limit, which closes the connection when exceeded. {@code FieldSection} enforces
+         * the limit instead, so that the client still receives an error response.
          */
         private static final long UNLIMITED = 0xffff_ffffL;
 
         /**
-         * Largest compressed size of a field block, as a multiple of the allowed head. A client whose head is too large gets
-         * 431 up to this size. Beyond it the connection ends before the block is decoded, which bounds what many CONTINUATION
-         * frames can hold (CVE-2024-27316).
+         * Maximum compressed size of a field block, as a multiple of the head size limit. Up to this size, an oversized
+         * head is answered with 431. A larger block closes the connection before it is decoded, which bounds the memory
+         * used by a CONTINUATION flood (CVE-2024-27316).
          */
         private static final long BLOCK_FACTOR = 2;
 
@@ -207,7 +211,7 @@ public final class FieldSection extends OpaqueHeaders {
         private final Supplier<LimitSpec> limits;
         private final boolean ofResponses;
 
-        /** @param ofResponses whether an endpoint's responses are decoded, which may have more lines */
+        /** @param ofResponses true when decoding an endpoint's responses, which may have more fields than requests */
         Decoder(FieldSection section, Supplier<LimitSpec> limits, boolean ofResponses) {
             super(false, false, UNLIMITED);
             this.section = section;
@@ -215,7 +219,10 @@ public final class FieldSection extends OpaqueHeaders {
             this.ofResponses = ofResponses;
         }
 
-        /** Called when the peer acknowledges our SETTINGS. The section enforces the limit instead. */
+        /**
+         * Ignores the header size limit that Netty sets when the peer acknowledges our SETTINGS, because {@code
+         * FieldSection} enforces that limit.
+         */
         @Override
         public void maxHeaderListSize(long max, long goAwayMax) {}
 

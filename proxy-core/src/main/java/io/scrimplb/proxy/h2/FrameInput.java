@@ -36,12 +36,12 @@ final class FrameInput {
     private @Nullable ByteBuf partial;
     private boolean closed;
 
-    /** Whether part of a frame has come. */
+    /** Returns whether a frame has been partially received. */
     boolean inFrame() {
         return partial != null;
     }
 
-    /** Whether that frame is known to be a DATA frame. */
+    /** Returns whether the partially received frame is known to be a DATA frame. */
     boolean inData() {
         ByteBuf begun = partial;
         return begun != null
@@ -49,13 +49,13 @@ final class FrameInput {
                 && begun.getByte(TYPE_OFFSET) == Http2FrameTypes.DATA;
     }
 
-    /** Bytes of memory that an incomplete frame takes. */
+    /** Returns the memory allocated for a partially received frame. */
     int heldBytes() {
         ByteBuf begun = partial;
         return begun == null ? 0 : begun.capacity();
     }
 
-    /** Reads received bytes. The caller keeps the buffer. */
+    /** Processes received bytes. The caller retains ownership of the buffer. */
     void feed(ByteBuf in, Frames to, ByteBufAllocator allocator) throws Http2Exception {
         while (partial != null && in.isReadable() && !closed) {
             if (!complete(in, allocator)) {
@@ -79,7 +79,7 @@ final class FrameInput {
             }
             dispatch(in, at, to);
             at += HEADER_BYTES + size;
-            // One by one, so that every frame is counted before it is decoded.
+            // Decode one frame at a time, so that each frame is counted before it is decoded.
             to.decode(in.readSlice(HEADER_BYTES + size));
         }
         int left = in.readableBytes();
@@ -100,7 +100,7 @@ final class FrameInput {
             if (frame.readableBytes() < HEADER_BYTES) {
                 return false;
             }
-            // A buffer that grows would take twice the memory.
+            // Allocate the exact size, because growing the buffer would use twice the memory.
             ByteBuf header = frame;
             frame = allocator
                     .directBuffer(HEADER_BYTES + size(header, header.readerIndex()))

@@ -6,13 +6,16 @@ import io.scrimplb.proxy.transport.SendBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the frames that a connection sends. They leave in one write at the end of the event loop's turn, or earlier if there
- * are many. There is a buffer only while there are frames.
+ * Batches a connection's outgoing frames into one write at the end of the event loop iteration, or earlier if the
+ * buffer fills up. The buffer exists only while frames are pending.
  */
 final class FrameOutput {
     /** Receives events of the output. */
     interface Watcher {
-        /** The first frame since the last {@link #flush} was written. The watcher has to flush before the turn ends. */
+        /**
+         * Called for the first frame written since the last {@link #flush}. The watcher must flush before the event
+         * loop iteration ends.
+         */
         void dirty();
 
         void dataWritten(int streamId, int bytes);
@@ -20,10 +23,10 @@ final class FrameOutput {
         void sent(int bytes);
     }
 
-    /** Enough for several response heads with short bodies. */
+    /** Initial buffer size, enough for several response heads with short bodies. */
     private static final int FIRST_BYTES = 4 * 1024;
 
-    /** Size from which frames are sent without waiting for the end of the turn. */
+    /** Buffer size at which frames are sent without waiting for the end of the loop iteration. */
     static final int FULL_BYTES = 64 * 1024;
 
     private final Channel channel;

@@ -16,8 +16,9 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.scrimplb.proxy.transport.Http2Frames;
 
 /**
- * Writes frames (RFC 9113, 6) into a connection's {@link FrameOutput}, without an object or a socket write per frame. A frame
- * counts as written once it is there. If sending fails later, the connection ends with all its streams.
+ * Serializes frames (RFC 9113, 6) into a connection's {@link FrameOutput}, avoiding an allocation and a socket write
+ * per frame. A write succeeds as soon as the frame is buffered. If sending fails later, the connection and all its
+ * streams are closed.
  */
 final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configuration, Http2FrameSizePolicy {
     private final FrameOutput out;
@@ -138,7 +139,7 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
         throw new UnsupportedOperationException();
     }
 
-    /** This proxy never pushes. */
+    /** Always throws, because the proxy does not use HTTP/2 server push. */
     @Override
     public ChannelFuture writePushPromise(
             ChannelHandlerContext ctx,
@@ -161,7 +162,7 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
         throw new UnsupportedOperationException();
     }
 
-    /** Returns the buffer for a frame without data. It grows as needed. */
+    /** Returns the output buffer for writing any frame other than DATA. The buffer grows as needed. */
     private ByteBuf buffer() {
         return out.reserve(FrameInput.HEADER_BYTES);
     }
@@ -183,7 +184,8 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
 
     @Override
     public void maxFrameSize(int max) {
-        // Longer frames gain nothing and make other streams wait.
+        // Keep to the default frame size even if the peer allows more. Larger frames would only make other streams
+        // wait.
         maxFrameSize = Math.min(max, Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE);
     }
 

@@ -4,9 +4,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Error;
 
 /**
- * Closes a client's connection without losing a request (RFC 9113, 6.8). A first GOAWAY asks the client to open no more
- * streams; requests that are on their way are still served. After the client has read it, a second GOAWAY names the last
- * stream. Runs on the connection's event loop.
+ * Closes a client connection without losing requests (RFC 9113, 6.8). The first GOAWAY asks the client to stop opening
+ * streams, while requests in transit are still served. Once the client has received it, a second GOAWAY announces the
+ * last stream ID. Runs on the connection's event loop.
  */
 final class GracefulShutdown {
     /** How long to wait for the answer to the PING that follows the first GOAWAY. */

@@ -6,7 +6,7 @@ import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 
-/** What the proxy knows of gRPC: how to recognise a call, and what its status means (PROTOCOL-HTTP2.md of gRPC). */
+/** Recognises gRPC calls and interprets their status codes, as specified in gRPC's PROTOCOL-HTTP2.md. */
 public final class Grpc {
     private static final String MEDIA_TYPE = "application/grpc";
     private static final byte[] CONTENT_TYPE = "content-type".getBytes(US_ASCII);
@@ -24,14 +24,17 @@ public final class Grpc {
 
     private Grpc() {}
 
-    /** The trailer lines for a call whose endpoint was lost. Clients call again after this status, but not after a reset. */
+    /**
+     * Returns trailers with the gRPC status UNAVAILABLE, for a call whose endpoint connection was lost. Clients retry
+     * after that status, but not after a stream reset.
+     */
     public static byte[] lostTrailers() {
         return ("grpc-status: " + UNAVAILABLE + "\r\ngrpc-message: load balancer: " + ErrorCause.RESPONSE_CUT.label()
                         + "\r\n")
                 .getBytes(US_ASCII);
     }
 
-    /** Whether this is the head of a call. gRPC-Web is ordinary HTTP. */
+    /** Returns whether a request is a gRPC call. gRPC-Web is treated as ordinary HTTP. */
     public static boolean isCall(FieldSection request) {
         int field = request.indexOf(CONTENT_TYPE);
         if (field < 0) {
@@ -43,7 +46,10 @@ public final class Grpc {
                 && !Ascii.startsWith(request.bytes, from, to, MEDIA_TYPE + "-");
     }
 
-    /** Whether the fields that end a response have a status that blames the server, as 5xx does in HTTP. */
+    /**
+     * Returns whether a response's final fields contain a gRPC status that indicates a server error, comparable to HTTP
+     * 5xx.
+     */
     static boolean isServerError(FieldSection last) {
         int field = last.indexOf(STATUS);
         if (field < 0) {
@@ -63,7 +69,10 @@ public final class Grpc {
         };
     }
 
-    /** Turns an error page into a status without a body. The HTTP status stays, for logs and for proxies on the way. */
+    /**
+     * Converts an error reply to a gRPC status without a body. The HTTP status is kept for logs and intermediate
+     * proxies.
+     */
     public static LocalReply reply(LocalReply reply) {
         ErrorCause cause = reply.cause();
         if (cause == null) {

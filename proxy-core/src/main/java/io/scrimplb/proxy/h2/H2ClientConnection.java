@@ -46,18 +46,24 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private boolean settingsReceived;
 
     /**
-     * Without TLS, requests can wait in the listener's backlog together with the reset that ends their connection, and a flood of
-     * those would keep the backlog full. So the first input waits for the next turn, by which the loop has seen the reset.
+     * Whether to delay the first input by one event loop iteration, to see if the client has already reset the
+     * connection.
+     *
+     * <p>Without TLS, an attacker can send requests and a TCP reset before the connection is even accepted. Processing
+     * those requests would keep the proxy from accepting real clients.
      */
     private boolean mayBeReset;
 
-    /** As {@link ClientAddresses#clientKey}. */
+    /** The client's key, from {@link ClientAddresses#clientKey}. */
     private long client;
 
     /** Input that waits for its turn in {@link FairReads}. */
     private @Nullable ByteBuf deferred;
 
-    /** Streams that got a response, less those that were abandoned. A useful connection does not pay for others of its address. */
+    /**
+     * The number of answered streams minus the number of abandoned streams. A client address that abandons too many
+     * streams gets its connections closed, but this connection is spared while the value is positive.
+     */
     private long usefulness;
 
     /**
@@ -66,13 +72,16 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
      */
     private long begunStreams;
 
-    /** Bytes of body data that wait in the streams. */
+    /** Body bytes buffered in this connection's streams. */
     private long waitingBytes;
 
-    /** Waiting bytes that have gone on, to the socket or to an endpoint, and the uploads of closed streams. */
+    /**
+     * A running total of two amounts: the bytes that have left the buffers for the socket or an endpoint, and the bytes
+     * that were uploaded on streams that are now closed.
+     */
     private long releasedBytes;
 
-    /** Part of the waiting bytes that the client has sent. */
+    /** The portion of the buffered bytes that came from the client. */
     private long heldInputBytes;
 
     private H2ClientConnection(H2Resources h2, ListenerHandle listener, @Nullable TlsSession tls, Preface preface) {
@@ -96,7 +105,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         return new H2ClientConnection(h2, listener, null, new Preface(Preface.HEAD_BYTES));
     }
 
-    // ---- what the channel reports
+    // ---- Channel events
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) throws Http2Exception {
@@ -156,13 +165,13 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         deferred = null;
         try {
             deadlines.read(h2().loop().tick());
-            // Netty tells the pipeline of a close only in a later task.
+            // Check the channel itself, because Netty notifies the pipeline of a close only in a later task.
             if (isOpen() && context().channel().isActive()) {
                 codec().read(in);
                 channelReadComplete(context());
             }
         } catch (RuntimeException | Error e) {
-            // As the pipeline does. The connections behind this one still need their turn.
+            // Handle the exception as the pipeline would, so that the remaining queued connections are still processed.
             exceptionCaught(context(), e);
         } finally {
             in.release();
@@ -217,9 +226,14 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Whether to read nothing until endpoints have taken some of the data that waits. The client may have sent it, since its
-     * windows were open, so its requests must not fail. Responses that wait do not count: WINDOW_UPDATE frames let them go on.
-     * Nothing is read either while input waits for its turn.
+     * Returns whether reading from the client should pause. It pauses in two cases:
+     * <ul>
+     * <li>Earlier input is still waiting to be processed.
+     * <li>Memory is low, and too much of this client's request data is waiting to be forwarded.
+     * </ul>
+     *
+     * <p>Buffered responses never pause reading, because sending them requires reading the client's WINDOW_UPDATE
+     * frames.
      */
     private boolean inputFull() {
         return deferred != null || (heldInputBytes > H2Limits.FAIR_BYTES && h2().full());
@@ -235,7 +249,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         context.fireChannelInactive();
     }
 
-    // ---- what the client sends
+    // ---- Incoming frames
 
     @Override
     void headers(int streamId, FieldSection fields, boolean endsStream) throws Http2Exception {
@@ -248,13 +262,15 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
                 && h2().abandoned().areTooMany(peer().inet(), h2().loop().now())) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many streams were abandoned");
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.MAX_STREAMS) {
-            // A client that has not read our SETTINGS yet may open many more. Netty's codec would refuse them without
-            // remembering it, and would then treat their next frames as an error of the connection.
+            // Refuse a stream beyond the limit. A client may open one in good faith before it has read our SETTINGS. If
+            // Netty enforced the limit, it would forget the refused stream and fail the whole connection on that
+            // stream's next frame.
             codec().guard().useless(1, h2().loop().now());
             codec().reset(stream, Http2Error.REFUSED_STREAM);
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.THROTTLED_STREAMS
                 && h2().loop().memory().isThrottled(client)) {
-            // No abuse, because our SETTINGS allow the stream.
+            // Refuse the stream because this client is throttled to save memory. Do not count it as abuse, since the
+            // client kept to the stream limit in our SETTINGS.
             codec().reset(stream, Http2Error.REFUSED_STREAM);
         } else if (streamId == 1 && secure() && GitPushDetector.needsHttp1(fields::firstValue)) {
             codec().reset(stream, Http2Error.HTTP_1_1_REQUIRED);
@@ -283,7 +299,9 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         settingsReceived = true;
     }
 
-    /** Netty's codec starts to enforce our limit of streams now. {@link #headers} enforces it instead. */
+    /**
+     * Disables the stream limit that Netty's codec would now start to enforce. {@link #headers} enforces it instead.
+     */
     @Override
     void settingsAcknowledged() {
         codec().connection().remote().maxActiveStreams(Integer.MAX_VALUE);
@@ -299,7 +317,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         deadlines.idleSince(h2().loop().now());
     }
 
-    // ---- what streams use
+    // ---- Methods for streams
 
     @Override
     public void sent(int bytes) {
@@ -314,9 +332,10 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Corrects {@link #progressMark} for a stream that is closing. Its forwarded bytes remain counted, because a
-     * falling mark would hide the progress of other streams. The buffered bytes that it is about to drop must not count
-     * as progress.
+     * Keeps {@link #progressMark} accurate when a stream closes.
+     *
+     * <p>The bytes that the stream forwarded stay in the total, because a drop would hide the progress of other
+     * streams. Buffered bytes that the stream discards are subtracted, because they were never delivered.
      */
     void keepProgress(long forwardedBytes, long droppedBytes) {
         releasedBytes += forwardedBytes - droppedBytes;
@@ -339,7 +358,10 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         }
     }
 
-    /** A young stream has closed without a response, by a rapid reset or with the connection. A trusted proxy brings many clients. */
+    /**
+     * Records a recently opened stream that was reset or disconnected before it got a response. Trusted proxies are
+     * exempt because they carry many clients.
+     */
     void abandoned() {
         if (--usefulness < 0 && !snapshot().trusted(listener).contains(peer().inet())) {
             h2().abandoned().add(peer().inet(), h2().loop().now());
@@ -374,7 +396,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         return known;
     }
 
-    // ---- the end
+    // ---- Closing
 
     @Override
     public void localEnded(Http2Stream stream) {
@@ -394,7 +416,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         end(fault.error(), true);
     }
 
-    /** Sends GOAWAY and what is still to be sent, then closes. */
+    /** Sends GOAWAY and any pending output, then closes the connection. */
     private void end(Http2Error code, boolean linger) {
         H2Codec of = codec();
         if (of.closed()) {
@@ -430,7 +452,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     @Override
     public long progressMark() {
-        // Not what is held at the moment: as much may have come as has gone.
+        // Use cumulative counts, because the amount buffered can stay constant while data is flowing.
         return releasedBytes
                 + begunStreams
                 + streams().sum(H2ClientStream::forwardedBytes)
@@ -474,7 +496,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         codec().close();
     }
 
-    /** Closes the connection after the requests that the client has begun. */
+    /** Starts a graceful shutdown, which lets requests in progress finish. */
     @Override
     public void beginShutdown() {
         if (isOpen() && !shutdown.hasBegun()) {
@@ -482,7 +504,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         }
     }
 
-    /** Whether the connection has to close, and the client does not know yet. */
+    /** Returns whether the connection must drain but has not sent GOAWAY yet. */
     private boolean drains() {
         return h2().exchanges().context().drains(listener) && isOpen() && !shutdown.hasBegun();
     }
@@ -505,12 +527,13 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     @Override
     public void sweep(long nowNanos) {
-        // The connection may have been accepted after its listener was closed.
+        // Check whether to drain. A connection that was accepted just as its listener closed may have missed the
+        // notification.
         drain();
         if (!isOpen()) {
             return;
         }
-        // Other connections may have freed memory.
+        // Reconsider whether to read, because other connections may have freed memory.
         updateReading(context().channel());
         Snapshot.Deadlines allowed = snapshot().deadlines();
         if (pacer != null) {

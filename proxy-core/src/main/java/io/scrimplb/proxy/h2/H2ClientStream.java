@@ -42,7 +42,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
 
     // ---- the request
 
-    /** The head of the request came. */
+    /** Validates the request head and starts an exchange for it. */
     void request(FieldSection fields, boolean endsStream) throws Http2Exception {
 
         input.head(fields.length, endsStream);
@@ -68,14 +68,14 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         }
         connection.timing().identify(head);
         webSocketKey = requests.webSocketKey();
-        // What follows an extended CONNECT is not a body.
+        // Treat a WebSocket request (extended CONNECT) as having no body. Its DATA frames carry WebSocket traffic.
         head.endsStream = endsStream || webSocketKey != null;
         input.expect(requests.contentLength());
         exchange = resources.exchangePool().take();
         exchange.begin(this, head, Unpooled.EMPTY_BUFFER, begunNanos);
     }
 
-    /** The trailer came, which ends the request. */
+    /** Handles the trailers, which end the request. */
     void trailers(FieldSection fields) throws Http2Exception {
         if (unwanted.begun()) {
             return;
@@ -128,7 +128,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         return size - left + padding;
     }
 
-    /** The error that resets this stream. */
+    /** Creates the stream error for a malformed request. */
     private Http2Exception malformed(String fault) {
         return Http2Exception.streamError(stream.id(), Http2Error.PROTOCOL_ERROR, "%s", fault);
     }
@@ -160,7 +160,10 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         output.fields(resources.responseEncoder().head(head, null), false);
     }
 
-    /** The client would take a normal response for an upgraded connection (RFC 8441, 5). */
+    /**
+     * Returns true for a WebSocket request, whose client would mistake a normal 2xx response for a successful upgrade
+     * (RFC 8441, 5).
+     */
     @Override
     public boolean mustUpgrade() {
         return webSocketKey != null;
@@ -190,7 +193,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
 
     @Override
     public void flush() {
-        // The connection flushes at the end of the turn.
+        // The connection flushes at the end of the event loop iteration.
     }
 
     @Override
@@ -198,7 +201,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         output.written(bytes);
     }
 
-    /** Data after the end of a response is dropped, so it never has to wait. */
+    /** A finished response is always writable, because further data is discarded. */
     @Override
     public boolean isWritable() {
         return output.closed() || output.isWritable();
@@ -218,16 +221,19 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         }
     }
 
-    // ---- the end
+    // ---- Closing
 
-    /** The response is complete. */
+    /** Called when the response is complete. Starts discarding any remaining request body. */
     void localEnded() {
         if (!input.hasEnded()) {
             unwanted.begin(now());
         }
     }
 
-    /** Whether a reset by the client is no rapid reset, because it has waited for an answer, or for some time. */
+    /**
+     * Returns whether the client may reset this stream without the reset counting as abuse. That is the case once the
+     * response has started or the stream is old enough.
+     */
     boolean mayBeCancelled() {
         return stream.isHeadersSent() || now() - begunNanos >= AbuseGuard.PATIENT_NANOS;
     }
@@ -238,7 +244,10 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         }
     }
 
-    /** Other clients than those of gRPC can do more with an error page. */
+    /**
+     * Returns whether a stream reset from the endpoint is passed on to the client. This is done for gRPC calls and for
+     * responses that have already started. In other cases, an error page is more useful to the client.
+     */
     @Override
     public boolean takesReset() {
         return grpc || stream.isHeadersSent();
@@ -315,18 +324,21 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         upgrade = null;
     }
 
-    /** Bytes of heap that the stream takes, with its exchange. */
+    /** Returns the heap used by this stream, including its exchange. */
     long heapBytes() {
         return Footprint.STREAM + input.trailers().length + atEndpoint(Exchange::heapBytes, UpgradedStream::heapBytes);
     }
 
-    /** Bytes of memory that this stream holds beyond its waiting data: unused parts of buffers, and what is at its endpoint. */
+    /**
+     * Returns the memory held in addition to the buffered data, namely unused buffer capacity and endpoint-side
+     * buffers.
+     */
     long extraBytes() {
         long unused = input.heldBytes() - input.size() + output.heldBytes() - output.queuedBytes();
         return unused + atEndpoint(Exchange::heldBytes, UpgradedStream::heldBytes);
     }
 
-    /** Bytes of the client's data that have gone on to the endpoint. Padding does not count. */
+    /** Returns the number of client bytes forwarded to the endpoint, excluding padding. */
     long forwardedBytes() {
         return input.receivedBytes() - input.size() - atEndpoint(Exchange::unsentBytes, UpgradedStream::unsentBytes);
     }
@@ -370,7 +382,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         }
     }
 
-    // ---- what it is
+    // ---- Accessors
 
     @Override
     public long pendingMark() {

@@ -28,34 +28,34 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Netty's HTTP/2 codec for one connection, to a client or to an endpoint: frame reader, HPACK decoder, stream states and flow
- * control. Avoids the objects and socket writes that Netty's own handler spends on each frame. An {@link AbuseGuard} sees
- * frames first. Runs on the connection's event loop.
+ * Assembles Netty's HTTP/2 frame reader, HPACK decoder, stream states and flow control for one client or endpoint
+ * connection. It avoids the per-frame allocations and socket writes of Netty's own handler. An {@link AbuseGuard}
+ * checks each frame before it is decoded. Runs on the connection's event loop.
  */
 final class H2Codec implements FrameInput.Frames {
     /** Receives events of the codec. */
     interface Owner {
         /**
-         * The connection has to be closed.
+         * Called on an error that requires the connection to be closed.
          *
-         * @param expected false for a fault of this program
+         * @param expected false if the error indicates a bug in the proxy
          */
         void connectionError(Http2Exception fault, boolean expected);
 
-        /** This side of a stream has ended. The peer's side is still open. */
+        /** Called when the local side of a stream has ended while the peer's side is still open. */
         void localEnded(Http2Stream stream);
 
-        /** So many bytes of a field block are about to be decoded. The owner may close the codec. */
+        /** Called before the given number of field block bytes are decoded. The owner may close the codec. */
         void beforeFields(int bytes);
     }
 
     /** Largest number of CONTINUATION frames under 8 KiB in one field block (CVE-2024-27316). Normal peers send few or none. */
     private static final int MAX_SMALL_CONTINUATIONS = 16;
 
-    /** Netty's decoder returns messages here. In this use there are none. */
+    /** The output list required by Netty's decoder, which never adds to it here. */
     private static final List<Object> NOTHING = List.of();
 
-    /** Part of a window that has to be used before a WINDOW_UPDATE is sent. */
+    /** Fraction of a window that must be consumed before a WINDOW_UPDATE is sent. */
     private static final float WINDOW_UPDATE_RATIO = 0.5f;
 
     private final Http2Connection connection;
@@ -147,22 +147,25 @@ final class H2Codec implements FrameInput.Frames {
         return guard;
     }
 
-    /** Whether part of a frame has come, or part of a field block that spans several frames. */
+    /** Returns whether a frame or a multi-frame field block has been partially received. */
     boolean inFrame() {
         return input.inFrame() || inBlock;
     }
 
-    /** Whether that frame is a DATA frame. */
+    /** Returns whether the partially received frame is a DATA frame. */
     boolean inData() {
         return input.inData();
     }
 
-    /** Bytes of buffers for an incomplete frame or field block. The buffer of a block doubles when it grows. */
+    /**
+     * Returns the buffer memory used by an incomplete frame or field block. A block counts twice, because its buffer
+     * grows by doubling.
+     */
     int heldBytes() {
         return input.heldBytes() + 2 * blockBytes;
     }
 
-    /** Bytes of heap, without the streams. */
+    /** Returns the heap used by the codec, excluding its streams. */
     long heapBytes() {
         return Footprint.HTTP2 + HpackTableSize.of(fields);
     }
@@ -172,9 +175,9 @@ final class H2Codec implements FrameInput.Frames {
         return frames;
     }
 
-    // ---- what comes
+    // ---- Input
 
-    /** Reads received bytes. The caller keeps the buffer. */
+    /** Processes received bytes. The caller retains ownership of the buffer. */
     void read(ByteBuf in) {
         try {
             input.feed(in, this, ctx.alloc());
@@ -214,9 +217,9 @@ final class H2Codec implements FrameInput.Frames {
         }
     }
 
-    // ---- what goes
+    // ---- Output
 
-    /** Sends waiting data, as far as the windows and the socket allow. */
+    /** Sends as much queued data as the flow-control windows and the socket allow. */
     void sendPending() {
         if (!closed) {
             try {
@@ -262,7 +265,7 @@ final class H2Codec implements FrameInput.Frames {
         streams.goAway(lastStreamId, code);
     }
 
-    /** Handles a fault that the peer has not caused. */
+    /** Handles an internal error that was not caused by the peer. */
     void failed(Throwable cause) {
         streams.onError(ctx, true, cause);
     }

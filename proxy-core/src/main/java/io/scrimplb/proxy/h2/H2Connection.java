@@ -16,10 +16,10 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP/2 connection to a client or to an endpoint: its codec, its streams, and what both sides do alike. The frames that
- * streams write during one turn of the event loop leave in a single send at the end of the turn. Runs on its event loop.
+ * The base class for HTTP/2 connections to clients and endpoints, which holds the codec and the streams. All frames
+ * written during an event loop iteration are sent together at its end. Confined to one event loop.
  *
- * @param <S> type of the streams
+ * @param <S> the stream type
  */
 abstract class H2Connection<S extends H2Stream> extends SweepableHandler implements H2Codec.Owner, FrameOutput.Watcher {
     private final H2Resources h2;
@@ -28,7 +28,10 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     private @Nullable H2Streams<S> streams;
     private boolean dirty;
 
-    /** What was charged for the HPACK table after the audit with the number {@link #chargedAudit}. */
+    /**
+     * Bytes charged to the memory budget in case the HPACK table has grown. They cover the time since the event loop
+     * last measured its actual memory use. The field {@link #chargedAudit} identifies that measurement.
+     */
     private int chargedTableBytes;
 
     private int chargedAudit;
@@ -40,7 +43,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     }
 
     /**
-     * Creates the codec and joins the sweep. The caller sends the SETTINGS.
+     * Creates the codec and registers for periodic sweeps. The caller must send the SETTINGS.
      *
      * @param server whether the peer is a client
      */
@@ -74,18 +77,21 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         return created;
     }
 
-    // ---- what the peer sends
+    // ---- Incoming frames
 
-    /** The head or the trailer of a message. */
+    /** Handles the head or trailers of a message. */
     abstract void headers(int streamId, FieldSection fields, boolean endsStream) throws Http2Exception;
 
-    /** RST_STREAM. {@code stream} is null if the stream is not known any more. */
+    /** Handles RST_STREAM. {@code stream} is null if the stream is no longer known. */
     abstract void resetByPeer(@Nullable S stream, long errorCode) throws Http2Exception;
 
-    /** SETTINGS, with which every peer begins. */
+    /** Handles a SETTINGS frame, which is the first frame that every peer sends. */
     abstract void settings();
 
-    /** A few bytes can stand for a large head, and one read can bring hundreds of heads. So there has to be room before each. */
+    /**
+     * Enforces the memory budget before each field block, because a few bytes can expand to a large head and one read
+     * can contain hundreds of heads.
+     */
     @Override
     public void beforeFields(int bytes) {
         MemoryLedger memory = h2.loop().memory();
@@ -104,13 +110,13 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         return Footprint.of(context().channel()) + codec().heapBytes();
     }
 
-    /** The peer has applied our SETTINGS. */
+    /** Called when the peer has applied our SETTINGS. */
     void settingsAcknowledged() {}
 
-    /** The peer has read everything that was sent before the last PING. */
+    /** Called when the peer acknowledges a PING, which shows that it has read all earlier frames. */
     void pingAcknowledged() {}
 
-    /** A stream was closed, by either side. */
+    /** Called when either side has closed a stream. */
     abstract void streamClosed();
 
     /** Passes frames on after Netty's codec has checked them against the state of their streams. */
@@ -166,7 +172,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         }
     }
 
-    // ---- what the channel reports
+    // ---- Channel events
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) throws Http2Exception {
@@ -181,7 +187,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
             all.flushOthers();
         }
         if (isOpen()) {
-            // The peer may have widened windows.
+            // The peer may have enlarged its flow-control windows, so try to send queued data.
             dirty();
         }
     }
@@ -207,7 +213,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         context().channel().close();
     }
 
-    // ---- what is sent
+    // ---- Output
 
     /** Schedules a flush for the end of this turn of the event loop. */
     @Override
@@ -238,28 +244,28 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         streams().written(streamId, bytes);
     }
 
-    // ---- what streams use
+    // ---- Methods for streams
 
     /**
-     * Counts body data that waits in memory.
+     * Adjusts the count of buffered body data.
      *
-     * @param bytes negative when data no longer waits
+     * @param bytes the change, which is negative when data is released
      */
     void hold(int bytes) {
         h2.hold(bytes);
     }
 
-    /** As {@link #hold}, for data that the peer has sent. */
+    /** Like {@link #hold}, but for data received from the peer. */
     void holdInput(int bytes) {
         hold(bytes);
     }
 
-    /** A stream waits for {@link H2Stream#resume}. */
+    /** Records that a stream is waiting for {@link H2Stream#resume}. */
     void blocked() {
         streams().blocked();
     }
 
-    /** Time that the peer took to acknowledge our SETTINGS; 0 until it has. */
+    /** Returns the time that the peer took to acknowledge our SETTINGS, or 0 if it has not done so yet. */
     final long roundTripNanos() {
         return roundTripNanos;
     }
@@ -272,7 +278,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         return h2.exchanges().context().snapshot();
     }
 
-    /** Whether the connection has begun and not ended. */
+    /** Returns whether the connection has been started and is not closed. */
     final boolean isOpen() {
         H2Codec present = codec;
         return present != null && !present.closed();

@@ -15,8 +15,9 @@ final class H2ConnectionPool {
     private final Map<EndpointState, List<H2EndpointConnection>> byEndpoint = new IdentityHashMap<>();
 
     /**
-     * Opens a stream on a ready connection. Returns null if none has room. The idle time does not matter: an endpoint that
-     * closes a connection says which requests it has not processed.
+     * Opens a stream on a ready connection, or returns null if all are full. Even a connection that has been idle for a
+     * long time is safe to use. If the endpoint closes it at that moment, HTTP/2 reports which requests were not
+     * processed, so they can be retried.
      */
     @Nullable
     EndpointStream reuse(Endpoint endpoint, Exchange exchange) {
@@ -24,7 +25,9 @@ final class H2ConnectionPool {
         return found == null ? null : found.serve(exchange);
     }
 
-    /** Lets an exchange wait for a connection that is not ready yet. Returns false if there is none with room. */
+    /**
+     * Queues an exchange on a connection that is still being established. Returns false if no such connection has room.
+     */
     boolean join(Endpoint endpoint, WaitingExchange waiting) {
         H2EndpointConnection begun = find(endpoint.state(), false);
         if (begun == null) {
@@ -34,7 +37,7 @@ final class H2ConnectionPool {
         return true;
     }
 
-    /** Number of streams that the next connection will probably allow, judged by one that is ready. */
+    /** Estimates the stream limit of a new connection from an existing connection to the same endpoint. */
     int expectedStreams(EndpointState endpoint) {
         for (H2EndpointConnection connection : byEndpoint.getOrDefault(endpoint, List.of())) {
             if (connection.isReady()) {

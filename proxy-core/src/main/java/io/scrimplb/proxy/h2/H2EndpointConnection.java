@@ -27,28 +27,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An HTTP/2 connection to an endpoint, shared by the exchanges of one event loop. The first exchange begins as soon as the
- * connection is made. Others wait for the endpoint's SETTINGS, which say how many streams it allows. The connection ends when
- * it was idle for too long, when the endpoint is removed or sends GOAWAY, or when TCP finds its other end gone.
- * It sends no PING: gRPC servers close a connection that does, and a busy server answers late.
+ * An HTTP/2 connection to an endpoint, shared by the exchanges of one event loop. The first exchange starts as soon as
+ * the connection is established. Further exchanges wait for the endpoint's SETTINGS, which contain its stream limit.
+ *
+ * <p>The connection closes on idle timeout, when the endpoint is removed or sends GOAWAY, or when TCP detects a dead
+ * peer. It never sends PING, because gRPC servers close connections that do and busy servers respond late.
  */
 final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
-    /** Streams open at the same time, even if the endpoint allows more. Further exchanges get another connection. */
+    /**
+     * Maximum number of concurrent streams, even if the endpoint allows more. Further exchanges use another connection.
+     */
     static final int MAX_STREAMS = 100;
 
     /**
-     * Resets after which the connection takes no new streams. A server would take the cancellations of all clients together for
-     * a rapid reset attack, and end the streams of others too. With those still open they stay below 200, which is Netty's limit.
+     * After the proxy has reset this many streams, it opens no more on this connection. Many clients share the
+     * connection, and the server could mistake their combined cancellations for a Rapid Reset attack and close it.
+     *
+     * <p>Netty servers allow 200 resets, which leaves room for resetting the streams that are still open.
      */
     private static final int MAX_RESETS = 100;
 
     /**
-     * More than the windows of all streams together, so that stalled streams never block the others. Doubled, because a window
-     * is replenished when half of it is used.
+     * The connection's receive window. It exceeds the sum of all stream windows, so stalled streams never block other
+     * streams. The sum is doubled because a window is only replenished once half of it is used.
      */
     private static final int CONNECTION_WINDOW_BYTES = 2 * MAX_STREAMS * WideningWindow.MAX_BYTES;
 
-    /** Id of the last stream but one that a connection can have (RFC 9113, 5.1.1). */
+    /** The second-highest stream ID that a client can use (RFC 9113, 5.1.1). */
     private static final int LAST_STREAM = Integer.MAX_VALUE - 2;
 
     private static final Logger log = LoggerFactory.getLogger(H2EndpointConnection.class);
@@ -66,16 +71,19 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     private long usedNanos;
     private int resets;
 
-    /** Whether nothing has come since a request was sent at {@link #askedNanos}. */
+    /** Whether nothing has been received since a request was sent at {@link #askedNanos}. */
     private boolean silent;
 
     private long askedNanos;
 
     /**
-     * @param timeout for the endpoint's SETTINGS, and for any frame after a request before new exchanges avoid the connection
+     * Creates a connection. If the endpoint sends nothing for {@code timeout} after a request, new exchanges use
+     * another connection.
+     *
+     * @param timeout how long to wait for the endpoint's SETTINGS
      * @param secure whether the connection uses TLS
-     * @param single whether the connection is for one exchange only, because it begins with the address of that client
-     * @param elsewhere takes waiting exchanges for which this connection has no stream
+     * @param single whether the connection serves only one exchange, as the PROXY protocol requires
+     * @param elsewhere receives the waiting exchanges that do not fit on this connection
      */
     H2EndpointConnection(
             H2Resources h2,
@@ -95,15 +103,16 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         this.usedNanos = h2.loop().now();
     }
 
-    // ---- what exchanges use
+    // ---- Methods for exchanges
 
     /** Whether another exchange can use the connection, now or once it is ready. */
     boolean hasRoom() {
-        // A silent connection may be dead or only busy. Its streams go on, and new ones take another.
+        // Take no new streams if the endpoint has been silent for too long after a request, because the connection may
+        // be dead. Existing streams continue, in case the endpoint is just busy.
         if (closing || isOutdated() || (silent && h2().loop().now() - askedNanos > timeout.toNanos())) {
             return false;
         }
-        // Before it is ready, assume the usual number of streams, so that further connections are made in time.
+        // Until SETTINGS arrive, assume the usual stream limit, so that additional connections are opened early enough.
         return settingsReceived
                 ? takesStream()
                 : waiting.count() + (served() ? 1 : 0) < pool.expectedStreams(endpoint.state());
@@ -113,12 +122,15 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return settingsReceived && endpoint.state().health().outdates(beganNanos);
     }
 
-    /** Number of streams that a ready connection allows at the same time; at least 1, or it would serve nobody. */
+    /** Returns the stream limit of a ready connection. It is at least 1, so that the connection is usable. */
     int maxStreams() {
         return Math.max(1, Math.min(MAX_STREAMS, codec().connection().local().maxActiveStreams()));
     }
 
-    /** Heads have no flow control. So a connection whose socket is full takes no more, or they would pile up for all its clients. */
+    /**
+     * Returns whether the connection accepts a new stream. The socket must be writable, because heads are not
+     * flow-controlled and would otherwise pile up.
+     */
     boolean takesStream() {
         return mayOpen() && context().channel().isWritable();
     }
@@ -132,7 +144,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return own.canOpenStream() && own.numActiveStreams() < MAX_STREAMS && own.lastStreamCreated() < LAST_STREAM;
     }
 
-    /** Whether the endpoint's SETTINGS have come, so that the number of streams is known. */
+    /** Returns whether the endpoint's SETTINGS have arrived, so that its stream limit is known. */
     boolean isReady() {
         return settingsReceived;
     }
@@ -142,7 +154,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return new H2EndpointStream(this, exchange, served());
     }
 
-    /** Whether any exchange has had a stream. */
+    /** Returns whether any stream has been opened on this connection. */
     boolean served() {
         return isStarted() && codec().connection().local().lastStreamCreated() > 0;
     }
@@ -152,7 +164,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         waiting.add(exchange);
     }
 
-    /** There is no connection, or it does not speak HTTP/2. */
+    /** Fails all waiting exchanges because the connection could not be established or does not speak HTTP/2. */
     void connectFailed(Throwable cause) {
         closing = true;
         pool.remove(this);
@@ -186,12 +198,15 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return created;
     }
 
-    /** Reports a stream that could not be opened as lost, after its exchange has returned from {@code send}. */
+    /**
+     * Reports that a stream could not be opened. The report is deferred until the exchange has returned from {@code
+     * send}.
+     */
     void loseLater(H2EndpointStream stream) {
         h2().loop().executor().execute(() -> stream.lost(true));
     }
 
-    // ---- what the channel reports
+    // ---- Channel events
 
     @Override
     public void channelActive(ChannelHandlerContext context) throws Http2Exception {
@@ -215,7 +230,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
                         .initialWindowSize(WideningWindow.ENDPOINT_BYTES)
                         .maxHeaderListSize(snapshot().limits().headerBytes()),
                 CONNECTION_WINDOW_BYTES);
-        // Every stream is opened after these SETTINGS, so they apply to it before the endpoint acknowledges them.
+        // Apply the window size without waiting for the endpoint's acknowledgement. This is safe because every stream
+        // is opened after the SETTINGS frame has been sent.
         created.receiving().initialWindowSize(WideningWindow.ENDPOINT_BYTES);
         if (!waiting.beginFirst(this) && single) {
             end(Http2Error.NO_ERROR);
@@ -250,7 +266,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         }
     }
 
-    // ---- what the endpoint sends
+    // ---- Incoming frames
 
     @Override
     void headers(int streamId, FieldSection fields, boolean endsStream) {
@@ -285,13 +301,18 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return stream != null && stream.id() > lastServed;
     }
 
-    // ---- what streams use
+    // ---- Methods for streams
 
-    /** Bytes to endpoints are counted where they are read. */
+    /** Does nothing, because bytes sent to endpoints are counted when they are read from the client. */
     @Override
     public void sent(int bytes) {}
 
-    /** A connection with streams counts as part of their exchanges. Evicting it would cut the requests of several clients. */
+    /**
+     * Returns the heap used by an idle connection, or 0 while streams are open.
+     *
+     * <p>A busy connection's memory is charged to its exchanges instead. This keeps it from being closed to free
+     * memory, which would abort the requests of several clients.
+     */
     @Override
     public long heapBytes() {
         return isBusy() ? 0 : super.heapBytes();
@@ -307,13 +328,13 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return codec().connection().numActiveStreams() > 0;
     }
 
-    /** Bytes of buffers that belong to no single stream. */
+    /** Returns the buffer memory that does not belong to a particular stream. */
     long bufferBytes() {
         Channel channel = context().channel();
         return LingeringClose.pendingBytes(channel) + HeldInput.of(channel) + codec().heldBytes();
     }
 
-    /** The part of the connection's memory that counts for each open stream. */
+    /** Divides an amount of connection memory evenly among the open streams. */
     long perStream(long bytes) {
         return bytes / Math.max(1, codec().connection().numActiveStreams());
     }
@@ -334,9 +355,9 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return endpoint.state();
     }
 
-    // ---- the end
+    // ---- Closing
 
-    /** The response may still come. */
+    /** Does nothing, because the response may still arrive after the request has ended. */
     @Override
     public void localEnded(Http2Stream stream) {}
 
@@ -381,7 +402,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
             return;
         }
         if (!settingsReceived && nowNanos - beganNanos > timeout.toNanos()) {
-            // An exchange that has begun keeps its own deadline.
+            // Fail only the exchanges that are still waiting for the connection. An exchange that already has a stream
+            // is covered by its own timeout.
             connectFailed(new ConnectTimeoutException("no HTTP/2 SETTINGS from " + endpoint + " in time"));
         }
         H2Codec of = codec();

@@ -45,7 +45,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     public void send(OutgoingRequest request) {
         Http2Stream created = connection.open(request, this);
         if (created == null) {
-            // Nothing was sent.
+            // No stream could be opened. Nothing was sent, so the request is safe to retry.
             untouched = true;
             connection.loseLater(this);
             return;
@@ -97,7 +97,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     @Override
     public void flush() {
-        // The connection flushes at the end of the turn.
+        // The connection flushes at the end of the event loop iteration.
     }
 
     @Override
@@ -143,7 +143,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     // ---- the response
 
-    /** The head of an interim or final response came, or the trailer. */
+    /** Handles an interim response head, the final response head or the trailers. */
     void fields(FieldSection fields, boolean endsStream) {
         anySeen = true;
         Exchange current = exchange;
@@ -225,7 +225,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
     }
 
-    /** Passes on the data that waits. */
+    /** Delivers buffered response data to the exchange. */
     private void deliver(Exchange current) {
         StreamInput in = input;
         if (in == null || !reading) {
@@ -254,7 +254,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
                 current.responseBody(part, last);
             }
         } catch (MalformedBodyException e) {
-            // Only chunked framing can be malformed, and there is none here.
+            // Cannot happen: only a chunked body can be malformed, and HTTP/2 has no chunked encoding.
             throw new IllegalStateException(e);
         }
         if (in.hasEnded() && exchange == current) {
@@ -295,9 +295,11 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         current.badResponse(fault, "");
     }
 
-    // ---- the end
+    // ---- Closing
 
-    /** The endpoint has reset the stream. A response that is already complete still goes to a slow client. */
+    /**
+     * Handles a reset from the endpoint. A response that was received completely is still delivered to a slow client.
+     */
     void reset(long errorCode) {
         Exchange current = exchange;
         if (hasEnded() || current == null) {
@@ -306,12 +308,13 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         exchange = null;
         Http2Error code = Http2Error.valueOf(errorCode);
         untouched = code == Http2Error.REFUSED_STREAM && !anySeen;
-        // The client must not take the response for complete, or repeat a request that has had an effect.
+        // Do not forward misleading codes. NO_ERROR would make the client consider the response complete.
+        // REFUSED_STREAM would make it retry, which is wrong if the request has been processed.
         boolean untrue = code == Http2Error.NO_ERROR || (code == Http2Error.REFUSED_STREAM && anySeen);
         current.endpointReset(this, code == null || untrue ? Http2Error.INTERNAL_ERROR : code);
     }
 
-    /** There will be no response, or no more of it. */
+    /** Tells the exchange that the stream ended before the response was complete. */
     void lost(boolean notTouched) {
         untouched = notTouched && !anySeen;
         Exchange current = exchange;
@@ -350,7 +353,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         drop();
         Http2Stream of = stream;
         if (of != null && of.state().localSideOpen()) {
-            // Nobody needs the rest of the request.
+            // The response is complete, so cancel the rest of the request.
             reset(Http2Error.CANCEL);
         }
     }
@@ -362,13 +365,13 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         drop();
     }
 
-    /** Whether the whole response came. */
+    /** Returns whether the whole response has been received. */
     private boolean hasEnded() {
         StreamInput in = input;
         return in != null && in.hasEnded();
     }
 
-    /** Drops the data that waits. */
+    /** Discards buffered response data. */
     private void drop() {
         StreamInput in = input;
         if (in != null) {
@@ -383,7 +386,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
     }
 
-    // ---- what it is
+    // ---- Accessors
 
     @Override
     public EndpointState endpoint() {

@@ -8,19 +8,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the HTTP/2 connections of one event loop share: encoders and decoders, the list of connections to flush, and the count
- * of the body data that they hold. Created and used on that loop only.
+ * Holds the state shared by all HTTP/2 connections on an event loop: encoders, decoders, the connections to flush, and
+ * the count of buffered body data. Created on and confined to that loop.
  */
 public final class H2Resources {
     /**
-     * When body data takes this part of the direct memory, uploads are slowed down. That is well within the {@link MemoryBudget}, beyond
-     * which connections are closed.
+     * Uploads are throttled once buffered body data uses a quarter of direct memory. This is well below the {@link
+     * MemoryBudget}, at which connections are closed.
      */
     private static final int MEMORY_PART = 4;
 
     /**
-     * While less than half of the loop's share is in use, stalled streams do not use up their connection's window. Streams may
-     * borrow up to half of the share to widen their windows.
+     * The divisor that gives half of the event loop's budget for buffered body data. Two rules use this amount. First,
+     * a connection's window is enlarged to make up for data stuck in stalled streams, but only while less than half of
+     * the budget is in use. Second, streams may reserve up to half of the budget to enlarge their own windows.
      */
     private static final int EASY_PART = 2;
 
@@ -95,7 +96,10 @@ public final class H2Resources {
         return responseTranslator;
     }
 
-    /** Flushes a connection after this turn's events, so that all its frames leave together. */
+    /**
+     * Schedules a flush of the connection for the end of this event loop iteration, so that its frames are sent
+     * together.
+     */
     void dirty(H2Connection<?> connection) {
         if (dirty.isEmpty()) {
             loop.executor().execute(this::flush);
@@ -123,29 +127,31 @@ public final class H2Resources {
     }
 
     /**
-     * Counts body data that waits in memory.
+     * Adjusts the count of buffered body data.
      *
-     * @param bytes negative when data no longer waits
+     * @param bytes the change, which is negative when data is released
      */
     void hold(long bytes) {
         heldBytes += bytes;
     }
 
-    /** Whether so much data waits that uploads should pause. */
+    /** Returns whether so much data is buffered that uploads should pause. */
     boolean full() {
         return heldBytes > budgetBytes;
     }
 
     /**
-     * Lends memory to widen the window of a stream.
+     * Reserves memory for enlarging a stream's flow-control window. Growth beyond the usual window size may use only
+     * half of the available memory, so that small windows can still grow.
      *
-     * @param bytes wanted
-     * @param extra whether the window already has the usual size. Half of the memory is kept for smaller windows.
-     * @return bytes granted, which {@link #takeBack} returns later
+     * @param bytes the amount requested
+     * @param extra whether the window is growing beyond the usual size
+     * @return the amount granted, which must later be passed to {@link #takeBack}
      */
     int lend(int bytes, boolean extra) {
         long lendable = budgetBytes / EASY_PART / (extra ? 2 : 1);
-        // Data that waits may have come through a window that was widened and returned its memory since.
+        // Subtract buffered data as well as reservations, because a stream may still hold data after its window has
+        // shrunk and released its reservation.
         int given = (int) Math.max(0, Math.min(bytes, lendable - givenBytes - heldBytes));
         givenBytes += given;
         return given;

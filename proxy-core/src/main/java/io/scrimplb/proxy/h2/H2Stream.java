@@ -3,24 +3,27 @@ package io.scrimplb.proxy.h2;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Exception;
 
-/** What an {@link H2Connection} tells one of its streams. */
+/** The events that an {@link H2Connection} delivers to its streams. */
 interface H2Stream {
     /**
-     * Data came.
+     * Handles a DATA frame.
      *
-     * @return bytes of data and padding that are consumed, so that the peer may send as many more
+     * @return the number of data and padding bytes consumed, which are returned to the flow-control window
      */
     int data(ByteBuf data, int padding, boolean endsStream) throws Http2Exception;
 
-    /** Data of this stream was put into the connection's output. */
+    /** Called when this stream's data has been added to the connection's output. */
     void written(int bytes);
 
-    /** The connection has sent what it could. A stream that was waiting to write may go on. */
+    /** Called after the connection has flushed, so that a blocked stream can resume writing. */
     void resume();
 
-    /** Flushes what this stream has passed to the other side of its exchange during this turn of the event loop. */
+    /**
+     * Flushes the other side of this stream's exchange. This sends the data that the stream has forwarded in the
+     * current event loop iteration.
+     */
     void flushOther();
 
-    /** The stream is closed, by both sides or by a reset. */
+    /** Called when the stream has been closed by both sides or reset. */
     void closed();
 }

@@ -38,21 +38,21 @@ final class H2Streams<S extends H2Stream> {
         return of(connection.stream(streamId));
     }
 
-    /** A stream has passed something to the other side of its exchange during this turn. */
+    /** Marks a stream as having forwarded data that {@link #flushOthers} must flush. */
     void touch(S stream) {
         touched.add(stream);
     }
 
-    /** Flushes what was passed to the other sides during this turn. */
+    /** Flushes the data that these streams have forwarded to other connections during this loop iteration. */
     void flushOthers() {
-        // By index, because a flush may let another stream go on.
+        // Iterate by index, because flushing may add streams to the list.
         for (int i = 0; i < touched.size(); i++) {
             touched.get(i).flushOther();
         }
         touched.clear();
     }
 
-    /** A stream waits to write. */
+    /** Records that a stream is blocked on writing. */
     void blocked() {
         anyBlocked = true;
     }
@@ -65,7 +65,7 @@ final class H2Streams<S extends H2Stream> {
         }
     }
 
-    /** Data of a stream has left. */
+    /** Notifies a stream that its data has been written. */
     void written(int streamId, int bytes) {
         S stream = of(streamId);
         if (stream != null) {
@@ -91,7 +91,7 @@ final class H2Streams<S extends H2Stream> {
                 return true;
             });
         } catch (Http2Exception e) {
-            // Only the action could throw it, and it does not.
+            // Cannot happen. An Http2Exception could come only from the callback above, which never throws one.
             throw new IllegalStateException(e);
         }
     }

@@ -41,7 +41,7 @@ public final class H2cEndpointConnections implements Exchange.Connector {
         return waiting;
     }
 
-    /** Lets an exchange wait for a shared connection, and makes one if there is none with room. */
+    /** Queues an exchange on a pending shared connection, or opens a new connection if none has room. */
     private void await(Endpoint endpoint, Duration timeout, WaitingExchange waiting) {
         if (!pool.join(endpoint, waiting)) {
             connect(endpoint, timeout, false, null, waiting);

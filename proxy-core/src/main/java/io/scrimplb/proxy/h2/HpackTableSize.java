@@ -7,14 +7,15 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out how much heap the dynamic table of an HPACK decoder takes (RFC 7541, 4). A browser fills a few kilobytes. A peer that sends
- * tiny entries fills 18 KB with 500 bytes. Netty has no public way to ask. Without access to its private one, every table counts as full.
+ * Measures the heap used by an HPACK decoder's dynamic table (RFC 7541, 4). A browser uses a few kilobytes, but a peer
+ * that sends tiny entries can occupy 18 KB with only 500 bytes. Netty has no public API for this, so reflection is
+ * used. If that fails, every table is assumed to be full.
  */
 final class HpackTableSize {
     /** HPACK counts an entry as its name, its value and this overhead (4.1). */
     private static final int COUNTED_OVERHEAD_BYTES = 32;
 
-    /** What the five objects of an entry take beyond that. */
+    /** Heap used by an entry's five Java objects, beyond the size that HPACK counts. */
     private static final int UNCOUNTED_BYTES = 112;
 
     static final int MAX_BYTES = Http2CodecUtil.DEFAULT_HEADER_TABLE_SIZE
@@ -27,7 +28,7 @@ final class HpackTableSize {
 
     private HpackTableSize() {}
 
-    /** Bytes of heap, up to {@link #MAX_BYTES}. */
+    /** Returns the heap used by the decoder's table, at most {@link #MAX_BYTES}. */
     static long of(DefaultHttp2HeadersDecoder headers) {
         if (ACCESS == null) {
             return MAX_BYTES;
@@ -41,7 +42,10 @@ final class HpackTableSize {
         }
     }
 
-    /** The most by which so many bytes of a field block can make a table grow. An entry needs at least two of them. */
+    /**
+     * Returns the maximum table growth that a field block of this size can cause. Each entry takes at least two bytes
+     * in the block.
+     */
     static int maxGrowth(int blockBytes) {
         return Math.min(MAX_BYTES, blockBytes / 2 * (COUNTED_OVERHEAD_BYTES + UNCOUNTED_BYTES));
     }

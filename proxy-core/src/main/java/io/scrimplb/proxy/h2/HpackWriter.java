@@ -7,9 +7,10 @@ import io.scrimplb.proxy.http.HeaderField;
 import java.util.Arrays;
 
 /**
- * Encodes field sections with HPACK (RFC 7541), without a dynamic table. Names come from the static table if possible; values
- * are literal. That takes half as many bytes again as with a dynamic table, but needs no look-up and no object per field. It
- * also leaks nothing by the size of a response, as compression with shared state does (CRIME). Reused; not thread-safe.
+ * Encodes field sections with HPACK (RFC 7541), without a dynamic table. Names come from the static table where
+ * possible, and values are literals. The output is about 50% larger than with a dynamic table, but needs no per-field
+ * lookup or allocation. It also avoids leaking secrets through the response size (CRIME). Instances are reused and are
+ * not thread-safe.
  */
 final class HpackWriter implements ResponseFields.Sink {
     /** Begins a connection's first block: sets the size of the dynamic table to 0 (RFC 7541, 6.3). */
@@ -20,7 +21,7 @@ final class HpackWriter implements ResponseFields.Sink {
     private static final int SEVEN_BITS = 0x7f;
     private static final int STATUS_NAME = 8;
 
-    /** Most sections are shorter. {@link #begin} releases a larger buffer. */
+    /** Largest buffer retained by {@link #begin}. Most sections are smaller. */
     private static final int KEPT_BYTES = 8 * 1024;
 
     private byte[] bytes = new byte[1024];
@@ -76,7 +77,7 @@ final class HpackWriter implements ResponseFields.Sink {
 
     @Override
     public void field(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd) {
-        // A length takes at most five bytes.
+        // Reserve room for the name, the value and their prefixes. Each encoded length takes at most five bytes.
         reserve(nameEnd - nameStart + valueEnd - valueStart + 12);
         int index = StaticNames.index(from, nameStart, nameEnd);
         integer(FOUR_BITS, index);
@@ -102,7 +103,7 @@ final class HpackWriter implements ResponseFields.Sink {
         return line(b, at, colon, this);
     }
 
-    /** The same for any sink. */
+    /** Passes the field in a header line to a sink, and returns the index of the next line. */
     static int line(byte[] b, int at, int colon, ResponseFields.Sink out) {
         int lineEnd = until(b, colon, '\r');
         int from = valueStart(b, colon);
@@ -110,7 +111,7 @@ final class HpackWriter implements ResponseFields.Sink {
         return lineEnd + 2;
     }
 
-    /** The same, with a name from the static table. */
+    /** Writes the value of a header line under a name from the static table. */
     void line(int staticName, byte[] b, int colon) {
         int from = valueStart(b, colon);
         field(staticName, b, from, valueEnd(b, from, until(b, colon, '\r')));
@@ -157,7 +158,7 @@ final class HpackWriter implements ResponseFields.Sink {
         length += size;
     }
 
-    /** Writes a field whose value is a number, not negative. */
+    /** Writes a field with a non-negative numeric value. */
     void field(int staticName, long value) {
         byte[] digits = Long.toString(value).getBytes(US_ASCII);
         reserve(digits.length + 12);
@@ -188,7 +189,10 @@ final class HpackWriter implements ResponseFields.Sink {
         }
     }
 
-    /** The names of the static table (RFC 7541, appendix A), in a hash table by length, first and last letter. */
+    /**
+     * Looks up header names in HPACK's static table (RFC 7541, appendix A). A name is hashed by its length, its first
+     * letter and its last letter.
+     */
     static final class StaticNames {
         static final int CONTENT_LENGTH = 28;
 
@@ -248,7 +252,7 @@ final class HpackWriter implements ResponseFields.Sink {
 
         private StaticNames() {}
 
-        /** Returns the index of a name in any case, or 0 if it is not in the table. */
+        /** Returns the static table index of a name, ignoring case, or 0 if it is not in the table. */
         static int index(byte[] b, int start, int end) {
             int size = end - start;
             if (size == 0) {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes the head of an HTTP/2 request in HTTP/1.1 form. Reused; not thread-safe. */
 final class Http1HeadWriter {
-    /** The pseudo-header field is missing. */
+    /** The index used for a missing pseudo-header field. */
     static final int ABSENT = -1;
 
     private static final byte[] GET = "GET".getBytes(US_ASCII);
@@ -29,11 +29,11 @@ final class Http1HeadWriter {
     }
 
     /**
-     * Writes a request head that was checked before.
+     * Writes a request head that has already been validated.
      *
-     * @param pseudo index of each pseudo-header field, by the numbers of {@link PseudoHeader}
-     * @param cookies whether there are cookies
-     * @param key value of {@code Sec-WebSocket-Key} for a WebSocket, which becomes an upgrade; else null
+     * @param pseudo the field index of each pseudo-header, indexed by the {@link PseudoHeader} constants
+     * @param cookies whether the request has cookies
+     * @param key the {@code Sec-WebSocket-Key} if the request becomes a WebSocket upgrade, otherwise null
      */
     void write(FieldSection in, int[] pseudo, boolean cookies, byte @Nullable [] key) {
         out.clear();
@@ -116,7 +116,7 @@ final class Http1HeadWriter {
 
         private PseudoHeader() {}
 
-        /** Returns the number of a name in lower case. */
+        /** Returns the constant for a lower-case pseudo-header name. */
         static int of(byte[] b, int start, int end) {
             return switch (end - start) {
                 case 5 -> is(b, start, ":path") ? PATH : UNKNOWN;
@@ -128,7 +128,7 @@ final class Http1HeadWriter {
         }
 
         private static boolean is(byte[] b, int start, String word) {
-            // Names in upper case were refused before.
+            // A case-insensitive comparison is safe here, because upper-case names have already been rejected.
             return HeaderField.is(b, start, word);
         }
     }

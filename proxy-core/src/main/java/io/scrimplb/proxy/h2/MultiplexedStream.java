@@ -26,8 +26,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's request and its response on an HTTP/2 or HTTP/3 connection. Both protocols give a stream the same meaning, which this class
- * implements. Their subclasses add what differs: framing, flow control, and the way a stream closes. Runs on the connection's event loop.
+ * A client's request and its response on an HTTP/2 or HTTP/3 connection. This class implements the behaviour that the
+ * two protocols have in common. A subclass for each protocol adds framing, flow control, and closing the stream. Runs
+ * on the connection's event loop.
  */
 public abstract class MultiplexedStream implements ClientStream {
     /** What a stream needs from the connection that carries it. */
@@ -39,7 +40,7 @@ public abstract class MultiplexedStream implements ClientStream {
         @Nullable
         RequestPacer pacer();
 
-        /** A stream is about to send the head of an application's response. */
+        /** Called when a stream is about to send the head of an application's response. */
         void answered();
 
         /** Asks the client to use another connection for further requests. */
@@ -59,7 +60,10 @@ public abstract class MultiplexedStream implements ClientStream {
     private final boolean http3;
     private final StallTimer finish = new StallTimer();
 
-    /** Created only if a sweep finds that the client has not yet read a complete response. */
+    /**
+     * Enforces the minimum rate at which the client must read the rest of a finished response. Null until a periodic
+     * check finds that part of the response is still unread.
+     */
     private @Nullable MinimumRate rate;
 
     protected MultiplexedStream(Connection connection, H2Resources resources, boolean http3) {
@@ -181,7 +185,7 @@ public abstract class MultiplexedStream implements ClientStream {
     @Override
     public abstract void reset(Http2Error code);
 
-    /** The connection is about to close to keep the memory budget. */
+    /** Aborts this stream's exchange because the connection is about to be closed to free memory. */
     public void evict() {
         Exchange current = exchange;
         if (current != null) {

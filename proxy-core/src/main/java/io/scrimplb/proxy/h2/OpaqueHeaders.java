@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * subclasses override.
  */
 abstract class OpaqueHeaders extends EmptyHeaders<CharSequence, CharSequence, Http2Headers> implements Http2Headers {
-    /** Stands for any interim status. The codec does not tell them apart. */
+    /** A placeholder for any 1xx status. Netty's codec treats all interim statuses alike. */
     static final AsciiString INTERIM = AsciiString.cached("100");
 
     @Override

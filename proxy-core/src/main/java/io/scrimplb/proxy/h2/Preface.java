@@ -9,7 +9,7 @@ final class Preface {
     /** Must not be modified. */
     static final byte[] BYTES = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII);
 
-    /** The first bytes, which look like the head of an HTTP/1.1 request. */
+    /** Length of the part of the preface that looks like an HTTP/1.1 request head. */
     static final int HEAD_BYTES = 18;
 
     private int count;
@@ -19,7 +19,7 @@ final class Preface {
         count = alreadyRead;
     }
 
-    /** Reads what is there of the preface. Returns false if it is something else. */
+    /** Consumes the available bytes of the preface. Returns false if they do not match. */
     boolean read(ByteBuf in) {
         while (count < BYTES.length && in.isReadable()) {
             if (in.readByte() != BYTES[count++]) {

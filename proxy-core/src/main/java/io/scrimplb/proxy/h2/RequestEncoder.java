@@ -70,7 +70,7 @@ final class RequestEncoder {
         while (b[at] != '\r') {
             int colon = until(b, at, ':');
             boolean passes = switch (HeaderField.kind(b, at, colon - at)) {
-                // Fields of the connection are forbidden in HTTP/2 (RFC 9113, 8.2.2).
+                // Connection-specific fields are forbidden in HTTP/2 (RFC 9113, 8.2.2).
                 case HeaderField.HOST,
                         HeaderField.CONNECTION,
                         HeaderField.TRANSFER_ENCODING,
@@ -82,7 +82,7 @@ final class RequestEncoder {
         }
     }
 
-    /** Compares the first bytes, case-sensitively. */
+    /** Returns whether the first {@code end} bytes equal the word, case-sensitively. */
     private static boolean is(byte[] b, int end, String word) {
         if (end != word.length()) {
             return false;

@@ -12,9 +12,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the head of an HTTP/2 or HTTP/3 request to HTTP/1.1 form, after the checks of RFC 9113, 8.2 and 8.3, which RFC 9114, 4 repeats.
- * The result goes through
- * the HTTP/1.1 parser, whose checks apply as well. Reused for all requests of an event loop; not thread-safe.
+ * Validates the head of an HTTP/2 or HTTP/3 request and converts it to HTTP/1.1 form. Both protocols require the same
+ * checks (RFC 9113, 8.2 and 8.3; RFC 9114, 4). The HTTP/1.1 parser then applies its own checks to the result. Reused
+ * for all requests of an event loop; not thread-safe.
  */
 public final class RequestTranslator {
     private static final int ABSENT = Http1HeadWriter.ABSENT;
@@ -38,12 +38,12 @@ public final class RequestTranslator {
     private @Nullable LocalReply refusal;
 
     /**
-     * Converts a request head.
+     * Converts a request head. If it is well-formed, {@link #refusal} indicates whether it is accepted.
      *
      * @param secure whether the connection uses TLS
-     * @param endsStream whether the request ends with its head
-     * @return null if the head is well-formed; {@link #refusal} then tells whether it is accepted. Else the fault as a
-     *     constant text, for which the stream has to be reset (RFC 9113, 8.1.1)
+     * @param endsStream whether the request has no body
+     * @return null if the head is well-formed, otherwise a constant error message, in which case the stream must be
+     *     reset (RFC 9113, 8.1.1)
      */
     public @Nullable String translate(FieldSection in, boolean secure, boolean endsStream) {
         Arrays.fill(pseudo, ABSENT);
@@ -62,7 +62,7 @@ public final class RequestTranslator {
         return fault;
     }
 
-    /** The answer to a well-formed request that is refused; null if the request is accepted. */
+    /** Returns the error reply for a well-formed but rejected request, or null if it is accepted. */
     public @Nullable LocalReply refusal() {
         return refusal;
     }
@@ -72,7 +72,9 @@ public final class RequestTranslator {
         return form.head();
     }
 
-    /** The key that was generated for a WebSocket (RFC 8441), which becomes an HTTP/1.1 upgrade; else null. */
+    /**
+     * Returns the key generated for the HTTP/1.1 upgrade of a WebSocket request (RFC 8441), or null for other requests.
+     */
     public byte @Nullable [] webSocketKey() {
         return webSocketKey;
     }
@@ -179,7 +181,8 @@ public final class RequestTranslator {
         boolean extended = pseudo[PseudoHeader.PROTOCOL] != ABSENT;
         boolean connect = valueIs(in, method, "CONNECT");
         if (connect && !extended) {
-            // RFC 9113, 8.5. The HTTP/1.1 parser refuses the method.
+            // Only check that a plain CONNECT is well-formed (RFC 9113, 8.5). The HTTP/1.1 parser rejects the method
+            // later.
             return pseudo[PseudoHeader.SCHEME] == ABSENT
                             && pseudo[PseudoHeader.PATH] == ABSENT
                             && pseudo[PseudoHeader.AUTHORITY] != ABSENT
@@ -225,7 +228,7 @@ public final class RequestTranslator {
     }
 
     private @Nullable LocalReply refusal(FieldSection in, boolean secure) {
-        // On a connection in clear text https is valid too: a proxy in front may have ended TLS.
+        // The scheme "https" is also valid on a plaintext connection, because a proxy in front may have terminated TLS.
         if (!valueIs(in, pseudo[PseudoHeader.SCHEME], "https")
                 && (secure || !valueIs(in, pseudo[PseudoHeader.SCHEME], "http"))) {
             return LocalReply.MISDIRECTED;

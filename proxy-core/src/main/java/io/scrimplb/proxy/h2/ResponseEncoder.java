@@ -19,7 +19,10 @@ final class ResponseEncoder {
         return new EncodedFields(out.bytes(), out.length(), head.status < 200);
     }
 
-    /** The answer to an extended CONNECT whose upgrade the endpoint has accepted (RFC 8441, 5). Valid until the next call. */
+    /**
+     * Encodes the response to an extended CONNECT after the endpoint has accepted the upgrade (RFC 8441, 5). The result
+     * is valid until the next call.
+     */
     EncodedFields upgrade(ResponseHead head) {
         out.begin();
         out.status(200);
@@ -31,7 +34,7 @@ final class ResponseEncoder {
     EncodedFields trailer(byte[] lines) {
         out.begin();
         ResponseFields.trailer(lines, out);
-        // Copied, because it may have to wait behind data.
+        // Copy the trailers out of the shared buffer, which may be reused while they are queued behind body data.
         byte[] own = out.toBytes();
         return new EncodedFields(own, own.length, false);
     }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Turns response heads and trailers into the fields of HTTP/2 and HTTP/3 (RFC 9113, 8.3.2). One per event loop; not thread-safe. */
 public final class ResponseFields {
-    /** Takes the fields of a section in their order. */
+    /** Receives the fields of a section in order. */
     public interface Sink {
         /** @param code three digits */
         void status(int code);
@@ -24,9 +24,9 @@ public final class ResponseFields {
     private int localEnd;
 
     /**
-     * The head of an interim or final response.
+     * Writes the head of an interim or final response to a sink.
      *
-     * @param edits changes to the application's header; null for none
+     * @param edits the edits to the application's headers, or null
      */
     public static void head(ResponseHead head, @Nullable HeaderEdits edits, Sink out) {
         out.status(head.status);
@@ -54,7 +54,9 @@ public final class ResponseFields {
         }
     }
 
-    /** @param lines each with its CRLF, as returned by {@link io.scrimplb.proxy.http.TrailerFields#allowed} */
+    /**
+     * @param lines the CRLF-terminated trailer lines returned by {@link io.scrimplb.proxy.http.TrailerFields#allowed}
+     */
     public static void trailer(byte[] lines, Sink out) {
         int at = 0;
         while (at < lines.length) {
@@ -82,7 +84,7 @@ public final class ResponseFields {
         return local;
     }
 
-    /** Index of the body in that reply. */
+    /** Returns the offset of the body in the most recently parsed reply. */
     public int localEnd() {
         return localEnd;
     }

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the head of an HTTP/2 response to HTTP/1.1 form, after the checks of RFC 9113, 8.2 and 8.3.2, and has it parsed like
- * any other head. Reused for all responses of an event loop; not thread-safe.
+ * Validates an HTTP/2 response head (RFC 9113, 8.2 and 8.3.2), converts it to HTTP/1.1 form, and passes it to the
+ * normal parser. Each event loop reuses one instance. Not thread-safe.
  */
 final class ResponseTranslator {
     private static final byte[] VERSION = "HTTP/1.1 ".getBytes(US_ASCII);
@@ -75,7 +75,7 @@ final class ResponseTranslator {
         byte[] b = in.bytes;
         int from = in.nameStart[field];
         int to = in.valueStart[field];
-        // A further pseudo-header field fails here, because a name cannot contain a colon.
+        // This check also rejects any pseudo-header after :status, because a regular field name cannot contain a colon.
         String fault = FieldRules.regular(in, field);
         if (fault != null) {
             return fault;

@@ -1,11 +1,12 @@
 package io.scrimplb.proxy.h2;
 
 /**
- * Remembers which of the last streams a peer opened, and which of them this side reset. HEADERS on a closed stream are harmless
- * if they crossed our RST_STREAM, else they are an error of the connection (RFC 9113, 5.1 and 5.1.1). Not thread-safe.
+ * Tracks which recent streams the peer opened, and which of them were reset locally. This is needed to judge a HEADERS
+ * frame on a closed stream. The frame is harmless if the peer sent it before receiving our RST_STREAM. Otherwise it is
+ * a connection error (RFC 9113, 5.1 and 5.1.1). Not thread-safe.
  */
 final class StreamHistory {
-    /** Number of streams to remember, a power of two: more than can be open at a time. */
+    /** Number of streams tracked. This is a power of two that exceeds the concurrent stream limit. */
     private static final int REMEMBERED = 256;
 
     private static final int WORD_BITS = 64;
@@ -14,7 +15,7 @@ final class StreamHistory {
     private final long[] reset = new long[REMEMBERED / WORD_BITS];
     private int last = -1;
 
-    /** A stream was opened. Ids increase by two. */
+    /** Records that a stream was opened. Stream IDs increase in steps of two. */
     void opened(int streamId) {
         int number = streamId >>> 1;
         for (int skipped = Math.max(last + 1, number - REMEMBERED + 1); skipped < number; skipped++) {
@@ -26,19 +27,19 @@ final class StreamHistory {
         last = number;
     }
 
-    /** This side reset a stream. */
+    /** Records that a stream was reset locally. */
     void reset(int streamId) {
         if (remembers(streamId)) {
             set(reset, streamId >>> 1, true);
         }
     }
 
-    /** Whether a stream was ever opened. True if that is too long ago to be known. */
+    /** Returns true if the stream was opened, or is too old to be tracked. */
     boolean wasUsed(int streamId) {
         return !remembers(streamId) || get(used, streamId >>> 1);
     }
 
-    /** Whether this side reset a stream. True if that is too long ago to be known. */
+    /** Returns true if the stream was reset locally, or is too old to be tracked. */
     boolean wasReset(int streamId) {
         return !remembers(streamId) || get(reset, streamId >>> 1);
     }

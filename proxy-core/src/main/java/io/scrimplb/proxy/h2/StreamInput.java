@@ -13,11 +13,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body and the trailer that a peer sends on a stream. Checks the announced length, and holds data that the other side of
- * the exchange does not accept yet. The peer may send more only after the data is consumed.
+ * Receives the body and trailer of one stream, and checks the body against its declared length. Data is buffered until
+ * the other side of the exchange can accept it. The peer may send more only after that data has been consumed.
  */
 final class StreamInput {
-    /** Largest part that is passed on at a time, so that the endpoint's water marks are respected. */
+    /**
+     * Maximum number of body bytes forwarded at once, so that forwarding can pause soon after the receiver's write
+     * buffer fills up.
+     */
     private static final int PART_BYTES = 64 * 1024;
 
     private final H2Connection<?> connection;
@@ -37,8 +40,12 @@ final class StreamInput {
     private long bytesIn;
 
     /**
-     * @param client whether the peer is a client. Its connection's window is then widened by the size of the held data while
-     *     there is plenty of memory, so that a stalled stream does not block the others.
+     * Creates the input side of a stream.
+     *
+     * <p>Buffered data of a stalled stream uses up the connection's flow-control window and could block other streams.
+     * For clients, that window is therefore enlarged by the buffered amount, as long as memory is plentiful.
+     *
+     * @param client whether the peer is a client
      */
     StreamInput(H2Connection<?> connection, Http2Stream stream, boolean client) {
         this.connection = connection;
@@ -46,7 +53,7 @@ final class StreamInput {
         this.client = client;
     }
 
-    /** The head came. */
+    /** Records the arrival of the message head. */
     void head(int bytes, boolean endsStream) {
         bytesIn += bytes;
         ended = endsStream;
@@ -57,7 +64,10 @@ final class StreamInput {
         expected = length;
     }
 
-    /** Data came. Returns the fault if it is more or less than announced (RFC 9113, 8.1.1), else null. */
+    /**
+     * Records a DATA frame. Returns an error message if the body does not match its declared length (RFC 9113, 8.1.1),
+     * otherwise null.
+     */
     @Nullable
     String received(int bytes, int padding, boolean endsStream) {
         bytesIn += bytes + padding + FrameInput.HEADER_BYTES;
@@ -91,7 +101,7 @@ final class StreamInput {
         present.received(bytes, waits || near, rest);
     }
 
-    /** The trailer came, which ends the stream. Returns its fault, or null. */
+    /** Stores the trailers, which end the stream. Returns an error message, or null if they are valid. */
     @Nullable
     String trailers(FieldSection fields) {
         bytesIn += fields.length;
@@ -142,7 +152,7 @@ final class StreamInput {
         return held.readableBytes();
     }
 
-    /** Bytes of memory that the data takes. */
+    /** Returns the memory allocated for buffered data. */
     int heldBytes() {
         return held.capacity();
     }
@@ -155,8 +165,8 @@ final class StreamInput {
         }
         if (held.writableBytes() < size) {
             int needed = held.readableBytes() + size;
-            // Room for as much again saves copies, but only while there is plenty of memory. Without any room,
-            // each tiny frame would cost a copy of everything.
+            // Double the capacity to reduce copying, but only while memory is plentiful. Always leave some spare
+            // capacity, or each tiny frame would copy the whole buffer.
             int room = connection.h2().hasSpareMemory() ? needed * 2 : needed + needed / 8;
             ByteBuf joined = connection.context().alloc().directBuffer(room).writeBytes(held);
             held.release();
@@ -170,7 +180,7 @@ final class StreamInput {
         }
     }
 
-    /** Passes held data to an endpoint, as far as that accepts it and while {@code goesOn} is true. */
+    /** Forwards buffered data for as long as the endpoint accepts it and {@code goesOn} returns true. */
     void forward(Exchange to, BooleanSupplier goesOn) {
         while (goesOn.getAsBoolean() && !isEmpty() && !to.endpointIsFull()) {
             ByteBuf part = held.slice(held.readerIndex(), Math.min(PART_BYTES, held.readableBytes()));

@@ -16,8 +16,8 @@ import io.netty.handler.codec.http2.Http2Stream;
 import java.util.function.LongSupplier;
 
 /**
- * Opens, closes and resets the streams of one connection, as Netty's codec requires. An error of a stream resets that stream
- * and is charged to the peer. Any other error ends the connection. Runs on the connection's event loop.
+ * Manages the lifecycle of a connection's streams for Netty's codec. A stream error resets the stream and counts
+ * against the peer's abuse budget. Any other error closes the connection. Runs on the connection's event loop.
  */
 final class StreamLifecycle implements Http2LifecycleManager {
     private final ChannelHandlerContext ctx;
@@ -50,12 +50,12 @@ final class StreamLifecycle implements Http2LifecycleManager {
         });
     }
 
-    /** Nothing is sent or reported afterwards. */
+    /** Stops sending frames and reporting errors. */
     void close() {
         closed = true;
     }
 
-    /** Checks whether HEADERS may come on a stream, as its head or trailer. Otherwise they are an error of the connection. */
+    /** Checks that a HEADERS frame is allowed on a stream, and throws a connection error if it is not. */
     void mayBegin(int streamId) throws Http2Exception {
         Http2Stream stream = connection.stream(streamId);
         if (stream != null) {
@@ -71,7 +71,7 @@ final class StreamLifecycle implements Http2LifecycleManager {
             if (!history.wasReset(streamId)) {
                 throw Http2Exception.connectionError(Http2Error.STREAM_CLOSED, "HEADERS on a stream that is closed");
             }
-            // A trailer that crossed our RST_STREAM. It is decoded and ignored.
+            // The peer sent these trailers before it received our RST_STREAM. They are decoded and ignored.
             guard.useless(1, clock.getAsLong());
         }
     }
@@ -86,7 +86,7 @@ final class StreamLifecycle implements Http2LifecycleManager {
         try {
             connection.goAwaySent(lastStreamId, code.code(), Unpooled.EMPTY_BUFFER);
         } catch (Http2Exception e) {
-            // An earlier GOAWAY named a smaller stream, and the number must not increase.
+            // Skip this GOAWAY. Its last stream ID is higher than in an earlier GOAWAY, which is not allowed.
             return;
         }
         frames.writeGoAway(ctx, lastStreamId, code.code(), Unpooled.EMPTY_BUFFER, ctx.newPromise());
@@ -175,19 +175,20 @@ final class StreamLifecycle implements Http2LifecycleManager {
     private void streamError(Http2Exception.StreamException fault, boolean outbound) throws Http2Exception {
         Http2Stream stream = connection.stream(fault.streamId());
         if (outbound) {
-            // Data that was waiting for a stream that has ended.
+            // An outbound error means that data was still queued for a stream that has ended.
             if (stream != null && stream.state() != Http2Stream.State.CLOSED) {
                 reset(stream, fault.error());
             }
             return;
         }
         if (stream == null && fault.error() == Http2Error.STREAM_CLOSED && history.wasReset(fault.streamId())) {
-            // Sent before the peer read our RST_STREAM, so it is not a fault (RFC 9113, 5.1). Netty
-            // has already reopened the window.
+            // The peer sent this frame before it read our RST_STREAM, so the frame is not an error (RFC 9113, 5.1).
+            // Netty has already reopened the flow-control window.
             return;
         }
         if (fault.error() == Http2Error.REFUSED_STREAM) {
-            // A client that has not read our SETTINGS yet may open more streams than they allow.
+            // Count a refused stream as a useless frame and not against the stricter reset budget. A client may exceed
+            // the stream limit in good faith before it has read our SETTINGS.
             guard.useless(1, clock.getAsLong());
         } else {
             guard.reset(clock.getAsLong());

@@ -7,7 +7,10 @@ import io.scrimplb.proxy.transport.LingeringClose;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** Sends heads, data and trailers on a stream, within the peer's windows. Data that has to wait is held and counted. */
+/**
+ * Sends heads, data and trailers on a stream, subject to flow control. Data that cannot be sent yet is buffered and
+ * counted.
+ */
 final class StreamOutput {
     private final H2Connection<?> connection;
     private final Http2Stream stream;
@@ -16,10 +19,13 @@ final class StreamOutput {
     private boolean closed;
     private int queuedBytes;
 
-    /** Sizes of the buffers that wait, the oldest first; null until one has to wait. */
+    /** The sizes of the queued buffers, oldest first. Null until a buffer is queued. */
     private @Nullable ArrayDeque<Integer> copies;
 
-    /** Bytes of the oldest of them that have left. Their memory is free only when the whole buffer has left. */
+    /**
+     * Number of bytes already sent from the oldest queued buffer. Their memory is not freed until the whole buffer has
+     * been sent.
+     */
     private int sentOfOldest;
 
     private long bytesOut;
@@ -30,7 +36,7 @@ final class StreamOutput {
         this.stream = stream;
     }
 
-    /** Whether nothing more can be written: the last part was, or the stream is closed. */
+    /** Returns whether writing is no longer possible, because the message is complete or the stream is closed. */
     boolean closed() {
         return closed || ended;
     }
@@ -68,7 +74,7 @@ final class StreamOutput {
         bytesOut += size + FrameInput.HEADER_BYTES;
         H2Codec codec = connection.codec();
         codec.guard().forwarded();
-        // Other streams may have data that can be sent by now. It goes first and leaves less room.
+        // Send other streams' queued data first, since that reduces the window available to this stream.
         codec.sendPending();
         ByteBuf own = size > 0 && (queuedBytes > 0 || size > codec.room(stream)) ? copyToWait(part) : part;
         queuedBytes += size;
@@ -78,7 +84,7 @@ final class StreamOutput {
         codec.sendPending();
     }
 
-    /** Waiting data must not hold the read buffer that all connections of the loop share. Releases {@code part}. */
+    /** Copies and releases {@code part}, so that queued data does not retain the loop's shared read buffer. */
     private ByteBuf copyToWait(ByteBuf part) {
         int size = part.readableBytes();
         try {
@@ -93,22 +99,21 @@ final class StreamOutput {
         }
     }
 
-    /** Whether all written data has left. */
+    /** Returns whether all written data has been sent. */
     boolean isSent() {
         return queuedBytes == 0;
     }
 
-    /** Number of bytes of data that wait. */
     int queuedBytes() {
         return queuedBytes;
     }
 
-    /** Bytes of memory that the waiting data takes. */
+    /** Returns the memory used by queued data. */
     int heldBytes() {
         return queuedBytes == 0 ? 0 : queuedBytes + sentOfOldest;
     }
 
-    /** Data has left. */
+    /** Records that queued data has been sent. */
     void written(int bytes) {
         queuedBytes -= bytes;
         writtenBytes += bytes;
@@ -122,7 +127,7 @@ final class StreamOutput {
         }
     }
 
-    /** Whether data that is written now leaves soon. If not, {@link #unblocked} tells when that has changed. */
+    /** Returns whether new data could be sent promptly. If not, {@link #unblocked} reports when writing can resume. */
     boolean isWritable() {
         boolean writable = !closed && connection.codec().canSend(stream, queuedBytes);
         if (!writable && !blocked) {
@@ -132,7 +137,7 @@ final class StreamOutput {
         return writable;
     }
 
-    /** Called after the connection has sent what it could. Returns whether a writer that had to wait may go on. */
+    /** Returns whether a blocked writer may resume. Called after the connection has flushed. */
     boolean unblocked() {
         if (!blocked) {
             return false;
@@ -141,7 +146,10 @@ final class StreamOutput {
         return isWritable();
     }
 
-    /** A number that changes whenever waiting bytes have left. Those of other streams count only while this one's window is open. */
+    /**
+     * Returns a value that changes whenever this stream makes progress in sending. A stream with an open flow-control
+     * window is waiting only for the shared socket. In that case, bytes sent for other streams also count as progress.
+     */
     long pendingMark() {
         boolean waitsForSocket = connection.codec().hasWindow(stream);
         return writtenBytes
@@ -150,7 +158,7 @@ final class StreamOutput {
                         : 0);
     }
 
-    /** Number of bytes of data that have left. */
+    /** Returns the number of data bytes sent. */
     long bytesTaken() {
         return writtenBytes;
     }

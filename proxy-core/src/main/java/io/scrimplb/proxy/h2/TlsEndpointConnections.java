@@ -35,7 +35,7 @@ public final class TlsEndpointConnections implements Exchange.Connector {
     private final H2Resources h2;
     private final H2ConnectionPool pool = new H2ConnectionPool();
 
-    /** The connections whose protocol is not known yet and that further exchanges may wait for. */
+    /** Connections whose ALPN result is still pending, and on which further exchanges may queue. */
     private final Map<EndpointState, AlpnHandler> undecided = new IdentityHashMap<>();
 
     public TlsEndpointConnections(EventLoops loops, H1Resources h1, H2Resources h2) {
@@ -69,12 +69,15 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         return waiting;
     }
 
-    /** HTTP/2 has no upgrades, and its shared connections cannot carry a login that is valid for a whole connection. */
+    /**
+     * Returns whether the request needs HTTP/1.1, because HTTP/2 supports neither upgrades nor connection-based
+     * authentication.
+     */
     private static boolean needsHttp1(Exchange exchange) {
         return exchange.facts().upgrades() || exchange.facts().logsIn();
     }
 
-    /** Lets an exchange wait for a connection that is being made, and makes one if there is none with room. */
+    /** Queues an exchange on a pending connection, or opens a new connection if none has room. */
     private void await(EndpointTls tls, Endpoint endpoint, Duration timeout, WaitingExchange waiting) {
         if (pool.join(endpoint, waiting)) {
             return;
@@ -85,7 +88,8 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         }
         AlpnHandler created = new AlpnHandler(tls, endpoint, timeout, false, waiting);
         if (!endpoint.state().http1Only()) {
-            // Replaces one that is full.
+            // Let later exchanges queue on the new connection. It may replace an earlier pending connection, whose
+            // queue is full.
             undecided.put(endpoint.state(), created);
         }
         connect(created, null);
@@ -114,7 +118,9 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         private boolean decided;
 
         /**
-         * @param single whether the connection is for one exchange only, because it begins with the address of that client
+         * Creates the handler for a new connection.
+         *
+         * @param single whether the connection serves only one exchange, as the PROXY protocol requires
          * @param first the exchange that needs the connection
          */
         AlpnHandler(EndpointTls tls, Endpoint endpoint, Duration timeout, boolean single, WaitingExchange first) {
@@ -125,7 +131,10 @@ public final class TlsEndpointConnections implements Exchange.Connector {
             waiting.add(first);
         }
 
-        /** Lets a further exchange wait. Returns false if {@code max} exchanges wait already, or if it is too late. */
+        /**
+         * Queues another exchange. Returns false if {@code max} exchanges are already queued or the handshake has
+         * ended.
+         */
         boolean join(WaitingExchange exchange, int max) {
             if (decided || waiting.size() >= max) {
                 return false;
@@ -140,7 +149,7 @@ public final class TlsEndpointConnections implements Exchange.Connector {
             SslHandler ssl = ctx.pipeline().get(SslHandler.class);
             boolean http2 = ssl != null && ApplicationProtocolNames.HTTP_2.equals(ssl.applicationProtocol());
             if (tls.http1() != tls) {
-                // HTTP/2 was offered, so the choice is the endpoint's.
+                // HTTP/2 was offered, so the ALPN result shows whether the endpoint supports it.
                 endpoint.state().http1Only(!http2);
             }
             if (http2) {
@@ -155,7 +164,8 @@ public final class TlsEndpointConnections implements Exchange.Connector {
                 waiting.removeIf(WaitingExchange::abandoned);
                 Exchange first = waiting.isEmpty() ? null : waiting.remove(0).take();
                 if (first == null && single) {
-                    // The connection begins with the address of a client that has gone.
+                    // Close the connection. Its PROXY header names a client that has disconnected, so no other client
+                    // can use it.
                     ctx.close();
                     return;
                 }
@@ -166,12 +176,12 @@ public final class TlsEndpointConnections implements Exchange.Connector {
                 ctx.pipeline().remove(this);
             }
             if (!http2) {
-                // Each of the others needs a connection of its own.
+                // With HTTP/1.1, each remaining exchange needs its own connection.
                 waiting.forEach(other -> connect(new AlpnHandler(tls, endpoint, timeout, false, other), null));
             }
         }
 
-        /** The connection or its handshake failed. */
+        /** Fails the waiting exchanges after the connection or its handshake failed. */
         void connectFailed(Throwable cause) {
             if (!decided) {
                 decide();

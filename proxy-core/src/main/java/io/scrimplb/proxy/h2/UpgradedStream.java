@@ -20,8 +20,8 @@ import java.net.InetAddress;
 import java.util.function.Predicate;
 
 /**
- * Carries a WebSocket between a client's stream and an endpoint's connection (RFC 8441, 5). An end is passed on as an end and a
- * reset as a reset. Neither side is read faster than the other side accepts.
+ * Relays a WebSocket between a client's HTTP/2 stream and an endpoint connection (RFC 8441, 5). Normal closes and
+ * resets are each propagated as such, and backpressure applies in both directions.
  */
 final class UpgradedStream extends ChannelInboundHandlerAdapter {
     private final H2ClientStream client;
@@ -53,7 +53,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         try {
             endpoint.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         } catch (ChannelException e) {
-            // The socket is closing, which is reported separately.
+            // Ignore the failure. The socket is already closing, and the close is handled separately.
             activeNanos = loop.now();
         }
         if (!endpoint.isActive()) {
@@ -67,9 +67,9 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Data came from the client. The caller keeps the buffer.
+     * Forwards client data to the endpoint. The caller retains ownership of the buffer.
      *
-     * @return bytes that are consumed, so that the client may send as many more
+     * @return the number of bytes consumed, which are returned to the flow-control window
      */
     int fromClient(ByteBuf data, boolean endsStream) {
         int size = data.readableBytes();
@@ -99,7 +99,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The client accepts data again. */
+    /** Resumes reading from the endpoint when the client becomes writable. */
     void clientWritable() {
         setReading(true);
     }
@@ -116,7 +116,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The client's stream is closed. */
+    /** Closes or resets the endpoint connection after the client's stream has closed. */
     void clientGone(boolean reset) {
         paused.abandon();
         if (end(reset ? ByteRelay.Ending.CLIENT_RESET : ByteRelay.Ending.CLOSED)) {
@@ -132,12 +132,12 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         return endpoint;
     }
 
-    /** Number of bytes that wait for the endpoint. */
+    /** Returns the number of bytes waiting to be sent to the endpoint. */
     long unsentBytes() {
         return LingeringClose.pendingBytes(endpoint);
     }
 
-    /** Bytes of memory that are held at the endpoint's connection. */
+    /** Returns the buffer memory held by the endpoint connection. */
     long heldBytes() {
         return unsentBytes() + HeldInput.of(endpoint);
     }

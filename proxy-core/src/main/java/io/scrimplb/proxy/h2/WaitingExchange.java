@@ -28,7 +28,7 @@ final class WaitingExchange implements PendingConnection {
         return exchange == null;
     }
 
-    /** Ends the wait. Returns null if the exchange no longer waits. */
+    /** Removes and returns the exchange, or returns null if it is no longer waiting. */
     @Nullable
     Exchange take() {
         Exchange taken = exchange;
@@ -55,7 +55,7 @@ final class WaitingExchange implements PendingConnection {
         private final Consumer<WaitingExchange> elsewhere;
         private List<WaitingExchange> waiting = new ArrayList<>();
 
-        /** @param elsewhere takes exchanges for which the connection has no stream */
+        /** @param elsewhere receives the exchanges that do not fit on the connection */
         Queue(Consumer<WaitingExchange> elsewhere) {
             this.elsewhere = elsewhere;
         }
@@ -68,7 +68,7 @@ final class WaitingExchange implements PendingConnection {
             return waiting.size();
         }
 
-        /** Begins the first exchange that still waits. Returns false if none does. */
+        /** Starts the first waiting exchange on the given connection. Returns false if no exchange is waiting. */
         boolean beginFirst(H2EndpointConnection on) {
             waiting.removeIf(WaitingExchange::abandoned);
             if (waiting.isEmpty()) {
@@ -78,7 +78,7 @@ final class WaitingExchange implements PendingConnection {
             return true;
         }
 
-        /** Begins as many exchanges as the connection has streams for, now that it is ready. */
+        /** Starts as many waiting exchanges as the now ready connection allows. */
         void beginAll(H2EndpointConnection on) {
             for (WaitingExchange next : takeAll()) {
                 if (on.takesStream()) {

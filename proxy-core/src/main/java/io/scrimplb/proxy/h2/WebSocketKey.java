@@ -12,8 +12,9 @@ import java.util.Base64;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The key of a WebSocket's opening handshake and the answer to it (RFC 6455, 4.1 and 4.2.2). HTTP/2 has neither, but an
- * HTTP/1.1 endpoint requires both. The key only proves that the endpoint speaks WebSocket, so it need not be secret.
+ * Generates the {@code Sec-WebSocket-Key} header of a WebSocket handshake and checks the {@code Sec-WebSocket-Accept}
+ * reply (RFC 6455, 4.1 and 4.2.2). HTTP/2 uses neither header, but an HTTP/1.1 endpoint requires both. The key only
+ * serves to prove that the endpoint speaks WebSocket, so it need not be secret.
  */
 final class WebSocketKey {
     static final String ACCEPT_FIELD = "sec-websocket-accept";
@@ -23,14 +24,14 @@ final class WebSocketKey {
 
     private WebSocketKey() {}
 
-    /** Generates a key, as the value of its field. */
+    /** Generates a {@code Sec-WebSocket-Key} value. */
     static byte[] next() {
         byte[] random = new byte[RANDOM_BYTES];
         ThreadLocalRandom.current().nextBytes(random);
         return Base64.getEncoder().encode(random);
     }
 
-    /** Whether a response has the right answer to a key, exactly once. */
+    /** Returns whether the response has exactly one {@code Sec-WebSocket-Accept} header, and it matches the key. */
     static boolean accepted(byte[] key, ResponseHead head) {
         byte[] wanted = accept(key);
         HeaderLines lines = head.lines;

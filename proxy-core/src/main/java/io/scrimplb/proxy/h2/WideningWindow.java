@@ -4,21 +4,21 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
 
 /**
- * The receive window of one stream. It grows while the other side of the exchange takes data as fast as it comes, so that a
- * fast transfer seldom has to wait for a WINDOW_UPDATE. It shrinks while data has to wait, so that a stalled transfer holds
- * little memory. The memory for all growing windows is limited per event loop. Not thread-safe.
+ * The adaptive receive window of one stream. It grows while data is consumed as fast as it arrives, so a fast transfer
+ * rarely waits for a WINDOW_UPDATE. It shrinks while data is buffered, so a stalled transfer holds little memory. The
+ * total growth of all windows is limited per event loop. Not thread-safe.
  */
 final class WideningWindow {
-    /** What an endpoint may send before the client reads any of it: one frame of the default size. */
+    /** Initial window for a response from an endpoint: one frame of the default size. */
     static final int ENDPOINT_BYTES = 16 * 1024;
 
-    /** Enough for 40 Mbit/s at 50 ms. Smaller windows get memory first, and that of an endpoint does not shrink below it. */
+    /**
+     * A window size that supports 40 Mbit/s at a 50 ms round trip. Windows below this size have priority for memory,
+     * and an endpoint's window does not shrink below it.
+     */
     static final int USUAL_BYTES = 256 * 1024;
 
-    /**
-     * What may come in advance while nothing waits: as much as Linux lets a TCP connection send by default. Enough for 640
-     * Mbit/s at 50 ms.
-     */
+    /** Maximum window size. It matches Linux's default TCP send limit and supports 640 Mbit/s at a 50 ms round trip. */
     static final int MAX_BYTES = 4 * 1024 * 1024;
 
     private final H2Connection<?> connection;
@@ -28,7 +28,11 @@ final class WideningWindow {
     private int givenBytes;
     private boolean closed;
 
-    /** @param client whether a client sends the data. Its connection's window then grows and shrinks by the same amount. */
+    /**
+     * Creates the window for a stream. On a client connection, the connection's window grows and shrinks along with it.
+     *
+     * @param client whether the sender is a client
+     */
     WideningWindow(H2Connection<?> connection, Http2Stream stream, boolean client) {
         this.connection = connection;
         this.stream = stream;
@@ -37,10 +41,11 @@ final class WideningWindow {
     }
 
     /**
-     * Data came. The window grows or shrinks by the same amount, so it doubles each time it is used up.
+     * Grows or shrinks the window by the number of bytes received. A growing window therefore doubles each time it is
+     * used up.
      *
-     * @param shrinks whether the window is too large, as when earlier data still waits for the other side
-     * @param rest number of bytes that are still to come, or more
+     * @param shrinks whether the window is too large, for example because earlier data is still buffered
+     * @param rest an upper bound on the number of bytes still expected
      */
     void received(int bytes, boolean shrinks, long rest) {
         int size = firstBytes + givenBytes;
@@ -80,7 +85,7 @@ final class WideningWindow {
         }
     }
 
-    /** Returns the borrowed memory. No more data is wanted. */
+    /** Releases the borrowed memory once no more data is expected. */
     void close() {
         if (closed) {
             return;

@@ -6,26 +6,33 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Keeps a socket from flooding an address that no client has proved (RFC 9000, 8). quiche has that rule too. But Netty sends to whoever has
- * sent the last datagram with a connection's ID, even one that cannot be decrypted. So a client could aim its download at somebody else.
- * Runs on the socket's event loop.
+ * Limits how much a socket sends to an unvalidated address (RFC 9000, 8). Runs on the socket's event loop.
+ *
+ * <p>The quiche library has the same limit, but Netty chooses the destination. It sends to the source of the latest
+ * datagram that carries the connection's ID, even one that cannot be decrypted. Without this class, a client could
+ * forge that source and redirect its download to a victim.
  */
 final class AmplificationLimit {
-    /** Bytes that an address may get for each byte from it, until it is proved. */
+    /** Number of bytes that may be sent to an unvalidated address per byte received from it. */
     static final int FACTOR = 3;
 
-    /** Addresses with credit. The oldest one loses it. */
+    /**
+     * Maximum number of unvalidated addresses tracked. Beyond this, the oldest address is forgotten, and nothing more
+     * is sent to it until it sends again.
+     */
     static final int MAX_UNPROVED = 256;
 
-    /** How often each address is proved. */
+    /** A reference count for each validated address. */
     private final Map<InetAddress, Integer> proved = new HashMap<>();
 
     private final Map<InetAddress, Long> credit = new LinkedHashMap<>();
 
-    /** For each address to which a client is moving, what looks for its proof. */
+    /** For each address to which a client is migrating, a callback that checks whether it has been validated. */
     private final Map<InetAddress, Runnable> checks = new HashMap<>();
 
-    /** Lifts the limit until {@link #forget} was called as often. */
+    /**
+     * Marks an address as validated, which lifts its limit. Each call must be balanced by a call to {@link #forget}.
+     */
     void prove(InetAddress address) {
         proved.merge(address, 1, Integer::sum);
     }
@@ -34,7 +41,7 @@ final class AmplificationLimit {
         proved.computeIfPresent(address, (same, count) -> count == 1 ? null : count - 1);
     }
 
-    /** Lets {@link #check} run a task, in place of another one for this address. */
+    /** Registers the callback that {@link #check} runs for an address, replacing any previous callback. */
     void watch(InetAddress address, Runnable check) {
         checks.put(address, check);
     }
@@ -43,7 +50,7 @@ final class AmplificationLimit {
         checks.remove(address, check);
     }
 
-    /** quiche has read a datagram, which may have proved its sender. */
+    /** Runs the sender's callback after quiche has read a datagram, which may have validated the address. */
     void check(InetAddress sender) {
         Runnable check = checks.get(sender);
         if (check != null) {
@@ -60,7 +67,7 @@ final class AmplificationLimit {
         }
     }
 
-    /** Returns whether so many bytes may be sent, and counts them if so. */
+    /** Returns whether the given number of bytes may be sent, and deducts them from the credit if so. */
     boolean take(InetAddress to, int bytes) {
         if (proved.containsKey(to)) {
             return true;

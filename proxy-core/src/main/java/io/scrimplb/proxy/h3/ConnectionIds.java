@@ -28,10 +28,10 @@ import javax.crypto.spec.SecretKeySpec;
 final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler {
     static final int LENGTH = 16;
 
-    /** Bytes of the key for {@link #ALGORITHM}. */
+    /** Key length for {@link #ALGORITHM}. */
     static final int KEY_BYTES = 32;
 
-    /** A client uses its token one round trip after it got it, and repeats that a few times. */
+    /** Lifetime of a Retry token. A client uses its token after one round trip, and may retransmit it a few times. */
     static final int TOKEN_SECONDS = 30;
 
     private static final String ALGORITHM = "HmacSHA256";
@@ -53,7 +53,7 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     private boolean retrying;
     private InetAddress client = InetAddress.getLoopbackAddress();
 
-    /** @param validating whether a client without a token has to prove its address now */
+    /** @param validating reports whether clients without a token must currently validate their address */
     ConnectionIds(int tag, int index, byte[] key, BooleanSupplier validating) {
         this.tag = tag;
         this.index = index;
@@ -76,20 +76,23 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
         return packet.getUnsignedByte(at + INDEX_OFFSET);
     }
 
-    /** Sets the sender of the datagram that is read next. IDs depend on it, so nobody can learn those of another address. */
+    /**
+     * Sets the sender of the datagram that is about to be processed. The address goes into the generated connection
+     * IDs, so that a client cannot find out which IDs another address would get.
+     */
     void reading(InetAddress sender) {
         client = sender;
     }
 
-    /** The first ID of a connection. It is the same for each datagram with which the client begins. */
+    /** Returns the server's first ID for a connection, which is the same for all of the client's initial datagrams. */
     @Override
     public ByteBuffer newId(ByteBuffer ofClient, ByteBuffer firstId, int length) {
         return firstOwn(firstId);
     }
 
     private ByteBuffer firstOwn(ByteBuffer firstId) {
-        // One datagram of a client may get a token while another begins a connection. The client then needs a second
-        // one.
+        // Derive different IDs for a Retry packet and for a new connection. One of a client's first datagrams may start
+        // a connection while another triggers a Retry, and with the same ID the two attempts would collide.
         mac.update(retrying ? FOR_RETRY_ID : FOR_ID);
         mac.update(ByteBuffer.allocate(1).put((byte) client.getAddress().length).flip());
         mac.update(client.getAddress());
@@ -97,7 +100,10 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
         return signedId();
     }
 
-    /** A further ID, which a client needs to move. Netty asks for several with the same input. */
+    /**
+     * Returns an additional ID for connection migration. The input is ignored, because Netty requests several IDs with
+     * the same input.
+     */
     @Override
     public ByteBuffer newId(ByteBuffer input, int length) {
         return newId(length);
@@ -153,7 +159,7 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
         return valid ? TokenValidationResult.odcidFromToken(FIRST_ID_OFFSET) : TokenValidationResult.invalidToken();
     }
 
-    /** Netty calls only the other one. */
+    /** Unused, because Netty calls only the three-argument overload. */
     @Override
     public int validateToken(ByteBuf token, InetSocketAddress address) {
         return -1;

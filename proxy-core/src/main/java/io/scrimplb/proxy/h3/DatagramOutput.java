@@ -21,14 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends what the QUIC connections of one socket write. They flush after each packet; this sends many with one system call, and lets the
- * kernel cut runs of packets where it can (UDP segmentation offload). Runs on the socket's event loop.
+ * Batches the packets written by a socket's QUIC connections, which flush after every packet. It sends many packets per
+ * system call, and uses UDP segmentation offload where available. Runs on the socket's event loop.
  */
 final class DatagramOutput extends ChannelOutboundHandlerAdapter implements SegmentedDatagramPacketAllocator {
-    /** Bytes that may wait for the kernel. Further packets are dropped, and QUIC sends them again more slowly. */
+    /**
+     * Maximum number of bytes queued for the kernel. Further packets are dropped, and QUIC retransmits them at a lower
+     * rate.
+     */
     static final int MAX_UNSENT_BYTES = 512 * 1024;
 
-    /** So many bytes are sent without waiting for the end of the turn. */
+    /** Batch size at which packets are sent without waiting for the end of the loop iteration. */
     private static final int BATCH_BYTES = 32 * 1024;
 
     private static final int MAX_SEGMENTS = 16;
@@ -69,11 +72,13 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         DatagramPacket packet = (DatagramPacket) message;
         int size = packet.content().readableBytes();
-        // A handshake has little to send, and quiche knows when its address is proved.
+        // Apply the amplification limit, except to handshake packets (long header). There are few of those, and quiche
+        // already limits them.
         boolean allowed = size == 0
                 || QuicSocket.hasLongHeader(packet.content())
                 || limit.take(packet.recipient().getAddress(), size);
-        // When a connection closes, Netty writes an empty datagram to learn that the others have left.
+        // Drop the datagram if it is over the limit, the socket is congested, or it is empty. An empty datagram is only
+        // a marker that Netty writes on close to learn when earlier datagrams have been sent.
         if (size == 0 || !allowed || !ctx.channel().isWritable()) {
             ReferenceCountUtil.release(message);
             promise.trySuccess();
@@ -90,7 +95,10 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
         }
     }
 
-    /** A network card that cannot compute checksums makes the kernel refuse segments. */
+    /**
+     * Disables segmentation offload if the kernel rejects it, as happens when the network card cannot compute
+     * checksums.
+     */
     private void checkSegments(@Nullable Throwable failure) {
         if (failure instanceof Errors.NativeIoException refused && SEGMENTS_REFUSED.contains(-refused.expectedErr())) {
             log.debug("falling back to sending packets individually: {}", failure.getMessage());

@@ -50,51 +50,69 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's QUIC connection, from its first packet on. Each request is a stream. The connection ends when it was idle for too long, when
- * its listener is closed, or when the client breaks a rule. Runs on the event loop of its socket.
+ * A client's QUIC connection, including its handshake. Each request is a stream. The connection closes on idle timeout,
+ * when its listener closes, or on a protocol violation. Runs on the event loop of its socket.
  *
- * <p>The client keeps the address that it has proved in the handshake. If it moves to another one, it is asked to make a new connection for
- * further requests, so that {@code allow}, bans and limits judge them rightly.
+ * <p>The client is always identified by the address validated in the handshake. If it migrates, it is asked to open a
+ * new connection for further requests, so that {@code allow}, bans and limits see the new address.
  */
 final class H3ClientConnection extends SweepableHandler
         implements MultiplexedStream.Connection, NativeMemoryGuard.Suspect {
-    /** Unidirectional streams in the life of a connection. A client needs three, and Netty keeps each. */
+    /**
+     * Maximum number of unidirectional streams over a connection's lifetime. A client needs three, and Netty retains
+     * all of them.
+     */
     static final int MAX_UNIDIRECTIONAL_STREAMS = 16;
 
-    /** Addresses and ports of a client that quiche keeps. It ignores packets from further ones. */
+    /** Maximum number of client addresses and ports that quiche tracks. It ignores packets from additional paths. */
     static final int MAX_PATHS = 16;
 
-    /** What a client may send until its handshake is complete, with all repetitions. See {@link NativeMemoryGuard} for the cost. */
+    /**
+     * Maximum number of bytes that a client may send during the handshake, including retransmissions. See {@link
+     * NativeMemoryGuard} for their memory cost.
+     */
     static final int MAX_HANDSHAKE_BYTES = 24 * 1024;
 
-    /** A client that has moved so often is asked to connect again. Its last requests can use the other paths. */
+    /**
+     * Number of address changes after which a client is asked to reconnect. It is half the number of addresses that
+     * quiche can track, so the client can still change its address while its remaining requests finish.
+     */
     private static final int MAX_MOVES = MAX_PATHS / 2;
 
-    /** quiche keeps the ID of each stream that has ended. */
+    /** Memory still used by each finished stream, because the quiche library keeps the stream's ID. */
     private static final int ENDED_STREAM_BYTES = 16;
 
-    /** As with HTTP/2, a head that is too large gets 431 up to this multiple of the limit. Beyond it the connection ends. */
+    /**
+     * An oversized request head is answered with 431 as long as it is within this multiple of the head size limit, as
+     * with HTTP/2. An even larger head closes the connection.
+     */
     private static final int HEAD_FACTOR = 2;
 
-    /** What QPACK counts for a field beside its name and value (RFC 9114, 4.2.2). */
+    /** Overhead that QPACK counts per field, in addition to its name and value (RFC 9114, 4.2.2). */
     private static final int FIELD_BYTES = 32;
 
-    /** A request may be silent for longer than a client or a NAT waits. Browsers give up after 30 s. */
+    /**
+     * Interval between keep-alive frames while a request is in progress. A request can go without traffic for longer
+     * than the idle timeout of a client or NAT. Browsers give up after 30 s.
+     */
     private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** How long a connection may be idle while new ones find no room. */
+    /** Idle timeout that applies while there is no memory for new connections. */
     private static final long CROWDED_IDLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** A type that clients ignore (RFC 9114, 7.2.8). Netty offers no PING. */
+    /**
+     * A frame type that clients ignore (RFC 9114, 7.2.8). It is used as a keep-alive because Netty does not expose
+     * PING.
+     */
     private static final long RESERVED_FRAME = 0x40;
 
-    /** The ID in a GOAWAY that refuses no request yet (RFC 9114, 5.2). */
+    /** The stream ID for a GOAWAY that does not reject any request yet (RFC 9114, 5.2). */
     private static final long ALL_STREAMS = (1L << 62) - 4;
 
     private static final int STREAM_ID_STEP = 4;
     private static final Logger log = LoggerFactory.getLogger(H3ClientConnection.class);
 
-    /** Ends a pipeline that nobody reads. Netty would log a warning for what a client can cause there. */
+    /** Discards messages and errors at the end of a pipeline. Otherwise a client could make Netty log warnings. */
     static final ChannelHandler LAST = new Discarding();
 
     private final Http3Port port;
@@ -119,19 +137,22 @@ final class H3ClientConnection extends SweepableHandler
 
     private long nextStreamId;
 
-    /** What the streams that have closed had moved. */
+    /** Total bytes transferred by streams that have closed. */
     private long movedBytes;
 
     private long updatedNanos;
 
-    /** Streams that got a response, less those that were abandoned. A useful connection does not pay for others of its address. */
+    /**
+     * The number of answered streams minus the number of abandoned streams. A client address that abandons too many
+     * streams gets its connections closed, but this connection is spared while the value is positive.
+     */
     private long usefulness;
 
     private boolean goingAway;
     private long goAwayNanos;
     private long firstRefusedId = ALL_STREAMS;
 
-    /** @param proved run when the handshake has ended, in whichever way */
+    /** @param proved called when the handshake ends, whether or not it succeeded */
     H3ClientConnection(
             Http3Port port,
             H2Resources resources,
@@ -177,7 +198,8 @@ final class H3ClientConnection extends SweepableHandler
         LimitSpec limits = context().snapshot().limits();
         long headBytes = (long) HEAD_FACTOR * limits.headerBytes() + (long) FIELD_BYTES * limits.headerCount();
         var settings = new DefaultHttp3SettingsFrame(new Http3Settings().maxFieldSectionSize(headBytes));
-        // The codec fails as soon as it is added if the client allows no control stream.
+        // Add the failure handler first, because the codec fails as soon as it is added if the client allows no control
+        // stream.
         ctx.pipeline()
                 .addLast(new Failures())
                 .addAfter(
@@ -194,7 +216,8 @@ final class H3ClientConnection extends SweepableHandler
                 closeSoon(Http3ErrorCode.H3_EXCESSIVE_LOAD);
             }
         }
-        // Without a next handler, Netty leaves it unregistered and unread.
+        // Pass the new stream on unless the connection has closed. Netty never registers or reads a stream that is not
+        // passed on.
         if (!closed) {
             ctx.fireChannelRead(stream);
         }
@@ -224,11 +247,12 @@ final class H3ClientConnection extends SweepableHandler
         }
     }
 
-    /** Returns whether a new request is served. If not, the client may send it again. */
+    /** Returns whether a new request is accepted. The client may retry a rejected request. */
     private boolean admits(QuicStreamChannel stream) {
         nextStreamId = Math.max(nextStreamId, stream.streamId() + STREAM_ID_STEP);
         if (streams.size() >= H2Limits.MAX_STREAMS) {
-            // quiche allows a further stream only for one that the client has cancelled.
+            // Find and close streams that the client has cancelled. quiche enforces the stream limit, so if a new
+            // stream arrives while our list is full, the list must contain a cancelled one.
             eachStream(H3ClientStream::endIfCancelled);
         }
         if (usefulness <= 0 && resources.abandoned().areTooMany(peer.inet(), loop.now())) {
@@ -239,7 +263,7 @@ final class H3ClientConnection extends SweepableHandler
         return !closed && !throttled && stream.streamId() < firstRefusedId && streams.size() < H2Limits.MAX_STREAMS;
     }
 
-    // ---- What streams use
+    // ---- Methods for streams
 
     H2Resources resources() {
         return resources;
@@ -283,7 +307,10 @@ final class H3ClientConnection extends SweepableHandler
         }
     }
 
-    /** A young stream has closed without a response. A trusted proxy brings many clients. */
+    /**
+     * Records a recently opened stream that closed without a response. Trusted proxies are exempt because they carry
+     * many clients.
+     */
     void abandoned() {
         if (--usefulness < 0 && !context().snapshot().trusted(listener()).contains(peer.inet())) {
             resources.abandoned().add(peer.inet(), loop.now());
@@ -298,7 +325,7 @@ final class H3ClientConnection extends SweepableHandler
         }
     }
 
-    /** Asks the client to use another connection for further requests. Those that are on their way are still served. */
+    /** Asks the client to send further requests on a new connection. Requests already in transit are still served. */
     @Override
     public void beginShutdown() {
         if (!goingAway && established && !closed) {
@@ -343,13 +370,16 @@ final class H3ClientConnection extends SweepableHandler
         eachStream(stream -> stream.sweep(nowNanos));
         updateProgress();
         drain();
-        // Data of an upload that was broken off is gone, but would count for as long as the connection lasts.
+        // Shut down a connection without streams if it has been idle too long.
+        // Also do so if an aborted upload has left a high estimate of unread data. quiche has freed that data, but the
+        // estimate counts against the memory budget until the connection closes.
         if (streams.isEmpty()
                 && (nowNanos - idleSinceNanos > (QuicSocket.hasRoom(loop) ? deadlines.clientIdle() : CROWDED_IDLE_NANOS)
                         || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {
             beginShutdown();
         }
-        // Waiting uploads may have used up the connection's window, and then no further request can arrive.
+        // Uploads that are waiting for their endpoints may have used up the connection's flow-control window, which
+        // blocks new requests. Ask the client to use a new connection.
         if (streams.stream().anyMatch(H3ClientStream::uploadWaits)
                 && unexplainedBytes() >= QuicSocket.ASSURED_WINDOW_BYTES) {
             beginShutdown();
@@ -364,7 +394,8 @@ final class H3ClientConnection extends SweepableHandler
                 control(new DefaultHttp3UnknownFrame(RESERVED_FRAME, Unpooled.EMPTY_BUFFER));
             }
         }
-        // A client that keeps sending packets is never quiet.
+        // Finish the shutdown once the last stream has ended and the client has gone quiet. If the client keeps sending
+        // packets, close after a fixed timeout.
         if (streams.isEmpty()
                 && firstRefusedId != ALL_STREAMS
                 && (progress.mayClose(idleSinceNanos, nowNanos)
@@ -420,7 +451,10 @@ final class H3ClientConnection extends SweepableHandler
         return progress.unexplainedBytes(channel);
     }
 
-    /** Ends a handshake that has sent too much. Anybody can encrypt first packets, also with a forged address. */
+    /**
+     * Aborts the handshake if the client has sent too many bytes. The limit protects memory, because anyone can send
+     * valid Initial packets, even from a spoofed address.
+     */
     void limitHandshake() {
         if (!established && unexplainedBytes() > MAX_HANDSHAKE_BYTES) {
             ended(HandshakeResult.MALFORMED);
@@ -452,7 +486,7 @@ final class H3ClientConnection extends SweepableHandler
         eachStream(stream -> stream.endForwarded(banned));
     }
 
-    // ---- The end
+    // ---- Closing
 
     @Override
     public void evict() {
@@ -467,7 +501,10 @@ final class H3ClientConnection extends SweepableHandler
         close(isBusy() ? Http3ErrorCode.H3_REQUEST_CANCELLED : Http3ErrorCode.H3_NO_ERROR);
     }
 
-    /** For callers inside Netty's codec, which goes on to use the native connection. */
+    /**
+     * Closes the connection in a later task. Use this inside Netty's codec callbacks, because the codec still accesses
+     * the native connection afterwards.
+     */
     private void closeSoon(Http3ErrorCode code) {
         ended(HandshakeResult.ABORTED);
         loop.executor().execute(() -> close(code));
@@ -480,7 +517,7 @@ final class H3ClientConnection extends SweepableHandler
         ended(HandshakeResult.ABORTED);
     }
 
-    /** @param result of the handshake, if that was not complete */
+    /** @param result the result to record if the handshake had not completed */
     private void ended(HandshakeResult result) {
         if (closed) {
             return;
@@ -490,7 +527,8 @@ final class H3ClientConnection extends SweepableHandler
         if (!established) {
             listener().counters().handshake(loop.index(), result);
         }
-        // Later, because the connection may close while an exchange writes to it.
+        // Close the streams in a later task, because the connection may be closing in the middle of a write by one of
+        // their exchanges.
         loop.executor().execute(() -> eachStream(H3ClientStream::gone));
         channel.closeFuture().addListener(done -> {
             proved.run();

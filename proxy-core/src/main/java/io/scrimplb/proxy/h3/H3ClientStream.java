@@ -46,7 +46,7 @@ final class H3ClientStream extends MultiplexedStream {
     private final H3StreamInput input;
     private final H3StreamOutput output;
 
-    /** The head in HTTP/1.1 form, until it is known whether a body follows. */
+    /** The request head in HTTP/1.1 form, held until it is known whether a body follows. */
     private byte @Nullable [] waitingHead;
 
     private boolean headCame;
@@ -71,7 +71,7 @@ final class H3ClientStream extends MultiplexedStream {
 
     // ---- The request
 
-    /** Bytes have arrived, and are about to be decoded. */
+    /** Counts received bytes before they are decoded. */
     void arrived(ByteBuf bytes) {
         input.arrived(bytes);
         connection.received(bytes.readableBytes());
@@ -97,7 +97,8 @@ final class H3ClientStream extends MultiplexedStream {
         String fault = requests.translate(fields, true, false);
         LocalReply refusal = requests.refusal();
         if (fault != null || requests.webSocketKey() != null) {
-            // Our SETTINGS do not offer extended CONNECT, so browsers open WebSockets by TCP.
+            // Treat a WebSocket request (extended CONNECT) as malformed too. Our HTTP/3 SETTINGS do not offer it, so
+            // browsers open WebSockets over TCP.
             malformed(fault == null ? "an extended CONNECT" : fault);
         } else if (refusal != null) {
             refuse(refusal);
@@ -109,7 +110,10 @@ final class H3ClientStream extends MultiplexedStream {
         }
     }
 
-    /** Begins the exchange, unless that has happened. HTTP/3 does not say in the head whether a body follows. */
+    /**
+     * Starts the exchange if it has not started yet. This is separate from receiving the request head, because in
+     * HTTP/3 the head does not indicate whether a body follows.
+     */
     private void begin() {
         byte[] form = waitingHead;
         if (form == null || closed) {
@@ -129,7 +133,7 @@ final class H3ClientStream extends MultiplexedStream {
         begun.begin(this, head, Unpooled.EMPTY_BUFFER, begunNanos);
     }
 
-    /** Whether the stream is not read, because the endpoint takes no more of the body. */
+    /** Returns whether reading is paused because the endpoint cannot accept more of the body. */
     boolean uploadWaits() {
         return !stream.config().isAutoRead();
     }
@@ -188,7 +192,7 @@ final class H3ClientStream extends MultiplexedStream {
         return output.isWritable();
     }
 
-    /** QUIC has taken everything that waited. */
+    /** Called when QUIC has accepted all queued output. */
     void writable() {
         if (exchange != null) {
             exchange.clientWritable();
@@ -197,14 +201,16 @@ final class H3ClientStream extends MultiplexedStream {
         }
     }
 
-    /** No request asks for it, and the exchange refuses an upgrade that was not asked for. */
+    /**
+     * Never called, because HTTP/3 requests cannot ask for an upgrade and the exchange rejects unsolicited upgrades.
+     */
     @Override
     public void upgraded(
             ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
         throw new IllegalStateException("HTTP/3 does not support upgrades");
     }
 
-    // ---- The end
+    // ---- Closing
 
     @Override
     public void forgetExchange() {
@@ -231,7 +237,7 @@ final class H3ClientStream extends MultiplexedStream {
         close(code == Http2Error.CANCEL ? Http3ErrorCode.H3_REQUEST_CANCELLED : Http3ErrorCode.H3_INTERNAL_ERROR);
     }
 
-    /** The client has cancelled the request, or the connection has ended. */
+    /** Closes the stream after the client cancelled the request or the connection ended. */
     void gone() {
         close(Http3ErrorCode.H3_REQUEST_CANCELLED);
     }
@@ -242,7 +248,7 @@ final class H3ClientStream extends MultiplexedStream {
         }
     }
 
-    /** @param code for the client, unless its response is complete */
+    /** @param code the error code sent to the client if the response is incomplete */
     private void close(Http3ErrorCode code) {
         if (closed) {
             return;
@@ -285,7 +291,7 @@ final class H3ClientStream extends MultiplexedStream {
                 + (exchange == null ? 0 : exchange.heapBytes());
     }
 
-    /** Bytes of the request's data that have arrived, and bytes of the response that QUIC has taken. */
+    /** Returns the sum of the request body bytes received and the response bytes accepted by QUIC. */
     long movedBytes() {
         return input.dataBytes() + output.bytesTaken();
     }
@@ -294,7 +300,7 @@ final class H3ClientStream extends MultiplexedStream {
         return input.heldBytes() + output.heldBytes() + (exchange == null ? 0 : exchange.heldBytes());
     }
 
-    // ---- What it is
+    // ---- Accessors
 
     @Override
     public ByteBufAllocator alloc() {
@@ -338,7 +344,8 @@ final class H3ClientStream extends MultiplexedStream {
                     request(section(fields));
                 } else if (frame instanceof Http3HeadersFrame fields
                         && fields.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
-                    // Netty's codec would check the body against this length instead of that in the head.
+                    // Reject a Content-Length in the trailer. Netty's codec would use it to check the body, and ignore
+                    // the length in the request head.
                     malformed("a content-length in the trailer");
                 } else if (frame instanceof Http3HeadersFrame fields) {
                     begin();
@@ -353,14 +360,18 @@ final class H3ClientStream extends MultiplexedStream {
 
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
-            // If the client has ended its part, that is told next.
+            // Start the exchange now only if a body is likely to follow. If the client has already ended its side of
+            // the stream, the end-of-input event will start the exchange.
             if (!likelyBodiless && !stream.isInputShutdown()) {
                 begin();
             }
             input.flushSoon();
         }
 
-        /** Netty's codec passes this event on only if the body has its announced length. */
+        /**
+         * Handles the end of the request. Netty's codec fires the end-of-input event only if the body matches its
+         * declared length.
+         */
         @Override
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
             if (event != ChannelInputShutdownReadComplete.INSTANCE || closed) {

@@ -11,20 +11,23 @@ import io.scrimplb.proxy.transport.Loop;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body and the trailer that a client sends on a stream. While the endpoint takes no more, the stream is not read, and QUIC's flow control
- * stops the client. Runs on the stream's event loop.
+ * Receives a request's body and trailers. While the endpoint cannot accept more data, reading is paused and QUIC flow
+ * control stops the client. Runs on the stream's event loop.
  */
 final class H3StreamInput {
-    /** A read mostly gets one packet. Netty's codec keeps the buffer of an incomplete frame, so the loop's shared one would be too large. */
+    /**
+     * Allocates small read buffers, since a read usually returns one packet. The loop's shared buffer is too large,
+     * because Netty's codec retains the buffer of an incomplete frame.
+     */
     static final RecvByteBufAllocator READS = new AdaptiveRecvByteBufAllocator(512, 1024, 16 * 1024);
 
     private final Loop loop;
     private final QuicStreamChannel stream;
 
-    /** Takes the body; null before it has begun and after it has ended. */
+    /** The exchange that receives the body, or null if it has not started or has ended. */
     private @Nullable Exchange exchange;
 
-    /** What the endpoint does not take yet of the last read. */
+    /** Data from the last read that the endpoint has not accepted yet. */
     private ByteBuf held = Unpooled.EMPTY_BUFFER;
 
     private byte[] trailers = TrailerFields.NONE;
@@ -33,7 +36,7 @@ final class H3StreamInput {
     private long bytesIn;
     private long dataBytes;
 
-    /** Bytes of the buffers that Netty's codec may keep for an incomplete frame. */
+    /** Total capacity of the read buffers that Netty's codec may be holding while it waits for the rest of a frame. */
     private long undecodedBytes;
 
     private int lastReadBytes;
@@ -43,25 +46,25 @@ final class H3StreamInput {
         this.stream = stream;
     }
 
-    /** Bytes have arrived, and are about to be decoded. */
+    /** Counts received bytes before they are decoded. */
     void arrived(ByteBuf bytes) {
         bytesIn += bytes.readableBytes();
         lastReadBytes = bytes.capacity();
         undecodedBytes += lastReadBytes;
     }
 
-    /** A frame is complete. */
+    /** Records that a complete frame has been decoded. */
     void decoded() {
         undecodedBytes = lastReadBytes;
     }
 
-    /** @param to null if nobody wants the rest. That drops what is held */
+    /** @param to the exchange that receives the body, or null to discard the buffered and remaining data */
     void forwardTo(@Nullable Exchange to) {
         exchange = to;
         readOn();
     }
 
-    /** Forwards data, or keeps a copy. */
+    /** Forwards body data, and buffers whatever the endpoint cannot accept yet. */
     void data(ByteBuf data) {
         dataBytes += data.readableBytes();
         if (exchange != null && !held.isReadable() && !exchange.endpointIsFull()) {
@@ -81,7 +84,7 @@ final class H3StreamInput {
         loop.memory().charge(lines.length);
     }
 
-    /** The client has ended its part of the stream. */
+    /** Records that the client has ended its side of the stream. */
     void end() {
         ended = true;
         undecodedBytes = 0;
@@ -91,10 +94,10 @@ final class H3StreamInput {
         return ended;
     }
 
-    /** Forwards what is held, as far as the endpoint takes it, and then the end. */
+    /** Forwards as much buffered data as the endpoint accepts, followed by the end of the body if it has arrived. */
     void advance() {
         while (exchange != null && held.isReadable() && !exchange.endpointIsFull()) {
-            // The exchange may end meanwhile, which drops the data.
+            // Retain the buffer, because it is released if the exchange ends during the call.
             ByteBuf waiting = held.retain();
             int before = waiting.readableBytes();
             try {
@@ -114,7 +117,10 @@ final class H3StreamInput {
         }
     }
 
-    /** Drops the held data. Reads in a later task, since a read would call the exchange that is calling. */
+    /**
+     * Drops the buffered data and resumes reading. Reading resumes in a later task, to avoid re-entering the calling
+     * exchange.
+     */
     private void readOn() {
         held.release();
         held = Unpooled.EMPTY_BUFFER;
@@ -126,7 +132,7 @@ final class H3StreamInput {
         }
     }
 
-    /** Each packet is a read of its own. One write to the endpoint takes all of this turn. */
+    /** Schedules a flush, so that all packets read in this loop iteration go to the endpoint in one write. */
     void flushSoon() {
         if (exchange != null && !flushPlanned) {
             flushPlanned = true;

@@ -24,20 +24,22 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends heads, data and trailers on a stream. It is the handler next to QUIC, and joins the frames that Netty's codec encodes: each write
- * becomes at least one packet. Also counts the bytes that arrive. Runs on the stream's event loop.
+ * Sends heads, data and trailers on a stream. It sits between Netty's codec and QUIC and coalesces encoded frames,
+ * because each write produces at least one packet. It also counts incoming bytes. Runs on the stream's event loop.
  */
 final class H3StreamOutput extends ChannelDuplexHandler implements ResponseFields.Sink {
-    /** So many bytes are given to QUIC without waiting for {@link #send}. */
+    /** Amount of pending output that is passed to QUIC without waiting for {@link #send}. */
     private static final int BATCH_BYTES = 16 * 1024;
 
-    /** Holds a small response with its head, and comes from a pool. */
+    /** Initial buffer size. It fits a small response with its head, and is small enough to be pooled. */
     private static final int FIRST_BYTES = 1024;
 
     /**
-     * A DATA frame without content (RFC 9114, 7.2.1), which carries the end of the stream if no other frame is left. quiche forgets a stream
-     * when all its bytes are acknowledged, so it would not retransmit an end that was sent alone. Remove this workaround when Netty has the fix
-     * for quiche's issue 2525.
+     * An empty DATA frame (RFC 9114, 7.2.1), sent with the end-of-stream flag when no other data is left. quiche
+     * forgets a stream once all its bytes are acknowledged, so it would not retransmit a lost packet that carried only
+     * the flag.
+     *
+     * <p>Remove this workaround when Netty has the fix for quiche issue 2525.
      */
     private static final byte[] EMPTY_DATA_FRAME = {0, 0};
 
@@ -47,10 +49,10 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     private @Nullable ChannelHandlerContext context;
     private @Nullable Http3Headers section;
 
-    /** Frames that QUIC has not got yet. */
+    /** Frames that have not been passed to QUIC yet. */
     private ByteBuf pending = Unpooled.EMPTY_BUFFER;
 
-    /** The one write of which QUIC has not taken everything. */
+    /** The buffer of the write in progress, which QUIC has not fully accepted. */
     private ByteBuf sending = Unpooled.EMPTY_BUFFER;
 
     private boolean blocked;
@@ -87,9 +89,9 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     }
 
     /**
-     * Sends the trailer together with the {@linkplain #end end} of the response, because no DATA frame may follow it.
+     * Sends the trailer and {@linkplain #end ends} the response, because no DATA frame may follow a trailer.
      *
-     * @param lines each with its CRLF
+     * @param lines the trailer lines, each ending in CRLF
      */
     void trailer(byte[] lines) {
         section = new DefaultHttp3Headers(false);
@@ -141,7 +143,9 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         var unused = stream.write(frame, stream.voidPromise());
     }
 
-    /** Takes an encoded frame. It is copied, because a body may be in the read buffer that all connections of the loop share. */
+    /**
+     * Buffers a copy of an encoded frame. The copy is needed because body data may be in the loop's shared read buffer.
+     */
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         ByteBuf frame = (ByteBuf) message;
@@ -165,7 +169,7 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
 
     // ---- Sending
 
-    /** The response is complete. The client may read the rest slowly, as long as it reads something. */
+    /** Ends the response and passes its remaining frames to QUIC. */
     void end() {
         if (!ended) {
             ended = true;
@@ -173,7 +177,7 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         }
     }
 
-    /** Gives the frames to QUIC, unless it has not taken the last ones yet. */
+    /** Passes the pending frames to QUIC, unless the previous write is still in progress. */
     void send() {
         if (closed || blocked || finWritten || (!ended && !pending.isReadable())) {
             return;
@@ -193,8 +197,8 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         }
         blocked = true;
         sending = taken.isDone() ? Unpooled.EMPTY_BUFFER : part;
-        // In a task of its own, because Netty completes the write while it goes through the streams of the native
-        // connection.
+        // Resume in a separate task, because Netty completes the write while iterating over the native connection's
+        // streams.
         taken.addListener(done -> {
             sending = Unpooled.EMPTY_BUFFER;
             if (done.isSuccess()) {
@@ -243,12 +247,12 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         return bytesTaken + sending.readerIndex();
     }
 
-    /** Bytes of memory that the waiting frames take. */
+    /** Returns the memory used by unsent frames. */
     int heldBytes() {
         return pending.capacity() + sending.capacity();
     }
 
-    /** Drops what waits. Unless the response is sent, the client gets an error code in place of its end. */
+    /** Discards pending output. If the response is incomplete, the stream is reset with the given code. */
     void close(Http3ErrorCode code) {
         closed = true;
         pending.release();
@@ -262,7 +266,7 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         }
     }
 
-    /** Breaks off both directions of a stream. */
+    /** Aborts both directions of a stream. */
     static void reset(QuicStreamChannel stream, Http3ErrorCode code) {
         if (stream.isOpen()) {
             var unused = stream.shutdown(code.code());

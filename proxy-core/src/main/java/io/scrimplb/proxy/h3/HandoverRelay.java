@@ -44,22 +44,22 @@ import org.slf4j.LoggerFactory;
  * {@link DatagramService}, unless a method says otherwise.
  */
 final class HandoverRelay {
-    /** Processes that drain at the same time. The connections of older ones are lost. */
+    /** Maximum number of old processes that can drain at once. The connections of any older process are lost. */
     static final int MAX_PREDECESSORS = 32;
 
-    /** The most that a message adds to its datagram. */
+    /** Maximum size of the relay header that is added to a datagram. */
     private static final int HEADER_BYTES = 44;
 
     private static final int RECEIVE_BUFFER_BYTES = 1 << 20;
     private static final Logger log = LoggerFactory.getLogger(HandoverRelay.class);
 
-    /** Takes the datagrams that a newer process has read. */
+    /** Receives the datagrams relayed by a newer process. */
     interface Receiver {
         /** @param datagram valid only during the call */
         void relayed(InetAddress local, InetSocketAddress client, ByteBuf datagram);
     }
 
-    /** @param secret keeps other local users from sending in the name of clients */
+    /** @param secret prevents other local users from impersonating clients */
     private record Inbox(int tag, long secret, int port, Channel channel) {
         String describe() {
             return tag + ":" + secret + ":" + port;
@@ -76,7 +76,11 @@ final class HandoverRelay {
         this.receiver = receiver;
     }
 
-    /** Begins to receive, and returns the inboxes of this process and those before it, each as one word. */
+    /**
+     * Opens this process's relay socket, a loopback socket to which the successor process forwards datagrams. Returns
+     * one descriptor string per relay socket: one for this process, and one for each older process that is still
+     * draining. The strings contain no spaces.
+     */
     List<String> open(int tag) {
         if (own == null) {
             long secret = new SecureRandom().nextLong();
@@ -100,10 +104,10 @@ final class HandoverRelay {
     }
 
     /**
-     * Relays to a process until its port is closed.
+     * Starts relaying datagrams to an old process, and continues until that process closes its relay socket.
      *
-     * @param word from {@link #open}
-     * @throws IllegalArgumentException if it is something else
+     * @param word a descriptor of the relay socket, as returned by {@link #open}
+     * @throws IllegalArgumentException if the descriptor is malformed
      */
     void relayTo(String word) {
         String[] parts = word.split(":", -1);
@@ -119,7 +123,7 @@ final class HandoverRelay {
         if (connected.isSuccess()) {
             Channel channel = connected.channel();
             predecessors.put(tag, new Inbox(tag, secret, port, channel));
-            // Notices the end of that process before another program may get its port.
+            // Probe the old process, so that its exit is detected before another program reuses its port.
             Future<?> probes = loop.executor()
                     .scheduleWithFixedDelay(
                             () -> send(channel, Unpooled.buffer(1).writeByte(0)), 0, 1, TimeUnit.SECONDS);
@@ -140,9 +144,9 @@ final class HandoverRelay {
     }
 
     /**
-     * Passes a datagram on if a process with this tag drains. Any event loop.
+     * Relays a datagram to the draining process with the given tag. May be called from any event loop.
      *
-     * @return false if there is none
+     * @return false if there is no such process
      */
     boolean forward(int tag, InetAddress local, InetSocketAddress client, ByteBuf datagram) {
         Inbox to = predecessors.isEmpty() ? null : predecessors.get(tag);
@@ -162,7 +166,7 @@ final class HandoverRelay {
         var unused = channel.writeAndFlush(message, channel.voidPromise());
     }
 
-    /** Any thread. */
+    /** Closes all relay sockets. May be called from any thread. */
     void close() {
         Stream.concat(Stream.ofNullable(own), predecessors.values().stream()).forEach(inbox -> inbox.channel.close());
     }

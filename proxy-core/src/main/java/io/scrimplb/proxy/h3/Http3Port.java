@@ -28,22 +28,38 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The UDP port at which a TLS listener also serves HTTP/3. Threads as for {@link DatagramService}, unless a method says otherwise. */
+/**
+ * The UDP port on which a TLS listener serves HTTP/3. The threading rules of {@link DatagramService} apply unless a
+ * method says otherwise.
+ */
 public final class Http3Port implements DatagramService {
-    /** Datagrams that may wait for another event loop, each of at most {@link QuicSocket#MAX_DATAGRAM_BYTES}. */
+    /**
+     * Maximum number of datagrams queued for other event loops. Each has at most {@link QuicSocket#MAX_DATAGRAM_BYTES}
+     * bytes.
+     */
     static final int MAX_PASSING = 512;
 
-    /** Begins the description of a {@link DatagramState}. The key and the inboxes of {@link HandoverRelay} follow, separated by spaces. */
+    /**
+     * Identifies the format of the state that is handed to a new process. The description in a {@link DatagramState} is
+     * a space-separated list. It holds this identifier, then the signing key, and then the descriptors of the {@link
+     * HandoverRelay} sockets.
+     */
     private static final String FORMAT = "quic1";
 
     private static final Logger log = LoggerFactory.getLogger(Http3Port.class);
 
-    /** The limits on connections, which hold for TCP and QUIC together. Each counts a connection until it closes, or refuses it. */
+    /**
+     * The connection limits shared by TCP and QUIC. Each method either rejects a connection or counts it until it
+     * closes.
+     */
     public interface Admission {
-        /** The limit for all clients. */
+        /** Applies the global connection limit. */
         boolean enter(Channel connection, Loop loop);
 
-        /** The limit for one client. Only for an address that is proved, since a forged one would use up what belongs to somebody else. */
+        /**
+         * Applies the per-client connection limit. The address must have been validated, or a spoofed address could use
+         * up another client's quota.
+         */
         boolean admit(Channel connection, InetAddress client, Loop loop);
     }
 
@@ -57,14 +73,14 @@ public final class Http3Port implements DatagramService {
     private final long memoryCeiling = NativeMemoryGuard.ceilingOfProcess();
     private final AtomicInteger passing = new AtomicInteger();
 
-    /** Open connections, and one more until the port is closed. */
+    /** A reference count: one per open connection, plus one until the port is closed. */
     private final AtomicInteger users = new AtomicInteger(1);
 
     private volatile byte[] key = new byte[ConnectionIds.KEY_BYTES];
     private volatile @Nullable DatagramSockets sockets;
     private volatile @Nullable Runnable closeSockets;
 
-    /** @param resources of each event loop, in their order */
+    /** @param resources the resources of each event loop, in loop order */
     public Http3Port(List<H2Resources> resources, ProxyContext context, ListenerHandle listener, Admission admission) {
         this.resources = List.copyOf(resources);
         this.context = context;
@@ -77,7 +93,10 @@ public final class Http3Port implements DatagramService {
         this.tag = random.nextInt();
     }
 
-    /** Why this machine cannot serve HTTP/3, in one line; null if it can. The first call loads the native library. */
+    /**
+     * Returns a one-line reason why this machine cannot serve HTTP/3, or null if it can. The first call loads the
+     * native library.
+     */
     public static @Nullable String missing() {
         try {
             if (!Quic.isAvailable()) {
@@ -91,7 +110,10 @@ public final class Http3Port implements DatagramService {
         }
     }
 
-    /** QUIC cannot be passed through, and Netty cannot ask for a client certificate depending on the host. */
+    /**
+     * Returns whether a host must be served over TCP. QUIC does not support TLS passthrough, and Netty cannot request
+     * client certificates per host.
+     */
     private boolean needsTcp(String host) {
         Snapshot snapshot = context.snapshot();
         RouteTable routes = snapshot.routes(listener);
@@ -171,7 +193,7 @@ public final class Http3Port implements DatagramService {
         }
     }
 
-    /** Gives a copy of a datagram to the socket that has its connection. */
+    /** Passes a copy of a datagram to the socket that handles the datagram's QUIC connection. */
     void pass(InetAddress local, int index, InetSocketAddress client, ByteBuf datagram, Loop from) {
         List<DatagramSockets.Socket> own = Objects.requireNonNull(sockets).at(local);
         if (index >= own.size()) {
@@ -192,7 +214,7 @@ public final class Http3Port implements DatagramService {
         }
     }
 
-    // ---- The end
+    // ---- Handover and closing
 
     @Override
     public DatagramState handOver() {
@@ -200,7 +222,10 @@ public final class Http3Port implements DatagramService {
         return new DatagramState(FORMAT + " " + Base64.getEncoder().encodeToString(key) + " " + inboxes, List.of());
     }
 
-    /** The key comes along, so that a token holds even if the process that made it has gone. */
+    /**
+     * Adopts the old process's signing key, and starts relaying datagrams to the processes that are still draining.
+     * Because the key stays the same, Retry tokens issued by the old process remain valid after that process exits.
+     */
     @Override
     public void takeOver(DatagramState before) {
         before.discard();

@@ -10,38 +10,47 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Stops clients that make quiche hold more than the memory budget sees. quiche keeps each piece of a stream that arrives behind a gap, and
- * a piece of one byte costs it more than a hundred. No statistic tells such pieces from acknowledgements, so this watches the memory of the
- * process. When that grows beyond what the JVM may take, the connections end that have sent most without a result. Runs on one event loop.
+ * Disconnects clients that make the quiche library use too much native memory. quiche buffers every out-of-order stream
+ * fragment, and a one-byte fragment costs more than a hundred bytes.
+ *
+ * <p>Neither the memory budget nor quiche's statistics show this memory, so this class watches the resident memory of
+ * the process. When that exceeds what the JVM itself may use, the connections with the most received but unread bytes
+ * are closed. Runs on one event loop.
  */
 final class NativeMemoryGuard {
-    /** Bytes of memory that a byte on the wire can cost. */
+    /** Maximum memory cost, in bytes, of one received byte. */
     static final int AMPLIFICATION = 32;
 
-    /** A connection that has sent less without a result is left alone. */
+    /** Connections with at most this many unread bytes are normally not closed. */
     static final int HARMLESS_BYTES = 16 * 1024;
 
-    /** When the memory has grown so far beyond the first ceiling, many such connections together may be the cause. */
+    /**
+     * Once resident memory exceeds its initial limit by this many bytes, even connections with little unread data may
+     * be closed. Many such connections together can also exhaust memory.
+     */
     static final int SLACK_BYTES = 8 << 20;
 
-    /** Then only a connection is left alone that has sent little more than its handshake. */
+    /**
+     * A connection with at most this many unread bytes, slightly more than a handshake, is never closed to free memory.
+     * This threshold replaces {@link #HARMLESS_BYTES} once the excess memory use passes {@link #SLACK_BYTES}.
+     */
     static final int HANDSHAKE_BYTES = 4 * 1024;
 
-    /** Bytes of datagrams between two looks at the memory. */
+    /** Number of received bytes between memory checks. */
     static final int INTERVAL_BYTES = 64 * 1024;
 
     /** A connection as the guard sees it. */
     interface Suspect {
-        /** Bytes that it has sent, less those that streams have read. */
+        /** Returns the bytes received on the connection minus the bytes that its streams have read. */
         long unexplainedBytes();
 
-        /** Closes it at once. */
+        /** Closes the connection immediately. */
         void evict();
     }
 
     private static final Path STATUS = Path.of("/proc/self/statm");
 
-    /** Of x86-64 and most systems on aarch64. With larger pages the guard acts later. */
+    /** The page size on x86-64 and most aarch64 systems. With larger pages, the guard triggers later. */
     private static final int PAGE_BYTES = 4_096;
 
     private final LongSupplier resident;
@@ -49,20 +58,23 @@ final class NativeMemoryGuard {
     private long ceiling;
     private int sinceLook;
 
-    /** @param resident bytes of memory that the process has now */
+    /** @param resident supplies the process's current resident memory in bytes */
     NativeMemoryGuard(LongSupplier resident, long ceiling) {
         this.resident = resident;
         this.firstCeiling = ceiling;
         this.ceiling = ceiling;
     }
 
-    /** What this process has now, and what its heap and its buffers may still grow. */
+    /** Returns the current resident memory plus the amount by which the heap and direct buffers may still grow. */
     static long ceilingOfProcess() {
         Runtime jvm = Runtime.getRuntime();
         return residentBytes() + jvm.maxMemory() - (jvm.totalMemory() - jvm.freeMemory()) + MemoryBudget.DIRECT_BYTES;
     }
 
-    /** Resident memory without files; 0 if the system does not tell. Takes microseconds, and waits for no disk. */
+    /**
+     * Returns the resident memory excluding file-backed pages, or 0 if it is unavailable. This takes microseconds and
+     * does no disk I/O.
+     */
     static long residentBytes() {
         try {
             String[] pages = Files.readString(STATUS).split(" ", -1);
@@ -72,7 +84,7 @@ final class NativeMemoryGuard {
         }
     }
 
-    /** A datagram was given to quiche. May close connections. */
+    /** Counts a datagram that was passed to quiche, and closes connections if memory has grown too much. */
     void received(int bytes, Supplier<List<? extends Suspect>> connections) {
         sinceLook += bytes;
         if (sinceLook < INTERVAL_BYTES) {
@@ -83,7 +95,8 @@ final class NativeMemoryGuard {
         if (excess <= 0) {
             return;
         }
-        // The C library keeps what is freed and uses it again, so only further growth counts.
+        // Closing connections does not lower resident memory, because the C library keeps freed memory for reuse. Raise
+        // the ceiling, so that only further growth closes more connections.
         ceiling += excess;
         int harmless = ceiling - firstCeiling > SLACK_BYTES ? HANDSHAKE_BYTES : HARMLESS_BYTES;
         record Ranked(Suspect connection, long bytes) {}
@@ -92,7 +105,8 @@ final class NativeMemoryGuard {
                 .filter(one -> one.bytes > harmless)
                 .sorted(Comparator.comparingLong(Ranked::bytes).reversed())
                 .toList();
-        // Twice the growth, so that the next interval finds room.
+        // Close connections until an estimated twice the excess is freed, which leaves room for growth until the next
+        // check.
         for (int i = 0; i < ranked.size() && excess > 0; i++) {
             excess -= ranked.get(i).bytes * AMPLIFICATION / 2;
             ranked.get(i).connection.evict();

@@ -8,9 +8,15 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the {@link AmplificationLimit} which addresses the client of one connection has proved. Runs on the connection's event loop. */
+/**
+ * Reports a connection's validated client addresses to the {@link AmplificationLimit}. Runs on the connection's event
+ * loop.
+ */
 final class ProvedAddresses {
-    /** The state of a path in quiche from which on the client has answered a challenge there. Netty's event comes a round trip later. */
+    /**
+     * In quiche, a path state of at least this value means that the client has answered the path challenge. Netty
+     * reports the same fact as an event, but a round trip later.
+     */
     private static final long ANSWERED = 2;
 
     private final AmplificationLimit limit;
@@ -30,7 +36,7 @@ final class ProvedAddresses {
         }
     }
 
-    /** The client has sent from this address, or has forged it. */
+    /** Starts watching for the validation of a new source address, which may be spoofed. */
     void seen(InetAddress address) {
         if (connection.isOpen() && !proved.contains(address)) {
             unwatch();
@@ -59,7 +65,7 @@ final class ProvedAddresses {
         }
     }
 
-    /** The connection has closed. */
+    /** Releases all addresses after the connection has closed. */
     void clear() {
         unwatch();
         proved.forEach(limit::forget);

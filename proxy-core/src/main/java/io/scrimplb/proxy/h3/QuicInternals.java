@@ -8,7 +8,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.invoke.VarHandle;
 
-/** What Netty 4.2.21 knows about a QUIC stream but does not offer. To be called on the stream's event loop. */
+/** Accesses QUIC stream state that Netty 4.2.21 does not expose. Methods must be called on the stream's event loop. */
 final class QuicInternals {
     private static final String PACKAGE = "io.netty.handler.codec.quic.";
 
@@ -39,12 +39,12 @@ final class QuicInternals {
 
     private QuicInternals() {}
 
-    /** @throws LinkageError if this version of Netty has other internals */
+    /** @throws LinkageError if this version of Netty has incompatible internals */
     static void check() {}
 
     /**
-     * Whether the client wants no response any more (STOP_SENDING). Netty tells that only to the next write, which a request that waits for
-     * its application may never make.
+     * Returns whether the client has cancelled the response with STOP_SENDING. Netty reports this only on the next
+     * write, which may never happen while a request waits for its application.
      */
     static boolean isCancelled(QuicStreamChannel stream) {
         try {
@@ -54,15 +54,19 @@ final class QuicInternals {
         }
     }
 
-    /** Whether the codec has read only a part of a frame. It would take the end of the stream there for that of a whole request. */
+    /**
+     * Returns whether the codec has read a partial frame. The codec would mistake a stream that ends at this point for
+     * a complete request.
+     */
     static boolean isInsideFrame(QuicStreamChannel stream) {
         ChannelHandler codec = stream.pipeline().get(CODEC);
         return codec != null && (long) FRAME_TYPE.get(codec) >= 0;
     }
 
     /**
-     * Frees a stream whose directions have both ended or were reset. A plain close would send FIN after a reset, so that half a response
-     * could pass for a whole one. It would also keep the stream for as long as the connection lasts, unless the client ends its part.
+     * Releases a stream after both directions have ended or been reset. Simply closing the channel is not enough, for
+     * two reasons. Netty would send FIN after a reset, making a truncated response look complete. Netty would also
+     * retain the stream for the life of the connection unless the client ends its side.
      */
     static void forget(QuicStreamChannel stream) {
         FIN_SENT.set(stream, true);

@@ -6,25 +6,26 @@ import io.netty.handler.codec.quic.QuicConnectionStats;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Estimates from the statistics of a connection what quiche does not tell: how much data it holds in native memory, and whether the client
- * has got everything. Times are {@link System#nanoTime()}. Runs on the connection's event loop.
+ * Uses connection statistics to estimate two things that quiche does not report: how much data it buffers in native
+ * memory, and whether the client has received everything. Times are {@link System#nanoTime()} values. Runs on the
+ * connection's event loop.
  */
 final class QuicProgress {
-    /** More than a packet needs beside the data of its stream: header, tag, the frame's header and an acknowledgement. */
+    /** Upper bound on a packet's overhead: packet header, tag, frame header and an acknowledgement. */
     private static final int PACKET_OVERHEAD_BYTES = 96;
 
-    /** The least that a packet needs beside its frames: flags, connection ID, number and tag. */
+    /** Lower bound on a packet's overhead: flags, connection ID, packet number and tag. */
     private static final int PACKET_BYTES = 1 + ConnectionIds.LENGTH + 1 + 16;
 
-    /** With four round trips, longer than QUIC waits before it repeats a packet that is not acknowledged (RFC 9002, 6.2.1). */
+    /** This time plus four round trips exceeds QUIC's retransmission timeout (RFC 9002, 6.2.1). */
     private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
     private static final int PROBE_ROUND_TRIPS = 4;
 
-    /** A client that does not answer for so long is not waited for when its connection has to end. */
+    /** How long a closing connection waits for a silent client. */
     private static final long GONE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** No more of a round trip counts, because the client can make it as long as it likes. */
+    /** Cap on the measured round-trip time, which a client can inflate at will. */
     private static final long MAX_ROUND_TRIP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private long packetsIn;
@@ -43,13 +44,13 @@ final class QuicProgress {
         sentNanos = nowNanos;
     }
 
-    /** A stream has taken bytes from quiche. */
+    /** Counts bytes that a stream has read from quiche. */
     void read(int bytes) {
         readBytes += bytes;
         allReadBytes += bytes;
     }
 
-    /** A stream has given bytes to quiche. */
+    /** Counts bytes that a stream has written to quiche. */
     void written(int bytes, long nowNanos) {
         unacknowledgedBytes += bytes;
         sentNanos = nowNanos;
@@ -81,18 +82,22 @@ final class QuicProgress {
             QuicConnectionPathStats path = connection.collectPathStats(i).getNow();
             if (path != null && path.active()) {
                 roundTripNanos = Math.min(path.rtt(), MAX_ROUND_TRIP_NANOS);
-                // quiche takes no more from streams than its congestion window allows.
+                // Cap the estimate at the congestion window, because quiche never accepts more unacknowledged data than
+                // that.
                 unacknowledgedBytes = Math.min(unacknowledgedBytes, path.cwnd());
             }
         }
     }
 
-    /** Bytes that have arrived and that no stream has read. They wait for the application, or for a part that the client withholds. */
+    /**
+     * Returns the number of bytes received but not read by any stream. They are waiting for the application, or for
+     * earlier data that the client is withholding.
+     */
     long unreadBytes() {
         return unreadBytes;
     }
 
-    /** Bytes of all frames that have arrived, less those that streams have read. It is never less than what really waits unread. */
+    /** Returns the frame bytes received minus the bytes read by streams. This is an upper bound on the unread data. */
     long unexplainedBytes(QuicChannel connection) {
         QuicConnectionStats stats = connection.collectStats().getNow();
         return stats == null ? 0 : stats.recvBytes() - stats.recv() * PACKET_BYTES - allReadBytes;
@@ -102,7 +107,7 @@ final class QuicProgress {
         return unreadBytes + unacknowledgedBytes;
     }
 
-    /** Time in which a client reacts to a packet, even if that is lost once. */
+    /** Returns the time within which a client should react to a packet, allowing for one retransmission. */
     long reactionNanos() {
         return PROBE_NANOS + PROBE_ROUND_TRIPS * roundTripNanos;
     }
@@ -112,15 +117,18 @@ final class QuicProgress {
         return nowNanos - sentNanos;
     }
 
-    /** Whether nothing has been repeated for a while, and the client was heard when the last packet was sent, or later. */
+    /**
+     * Returns whether everything appears to be acknowledged, meaning that nothing was retransmitted recently and the
+     * client has been heard from since the last packet.
+     */
     private boolean isAcknowledged(long nowNanos) {
         return quietNanos(nowNanos) > reactionNanos() && heardNanos - sentNanos >= 0;
     }
 
     /**
-     * Whether the connection can close without a loss. Closing drops what the client has not acknowledged.
+     * Returns whether the connection can be closed without losing unacknowledged data.
      *
-     * @param sinceNanos when the last thing was written that the client should get
+     * @param sinceNanos the time of the last write that the client needs to receive
      */
     boolean mayClose(long sinceNanos, long nowNanos) {
         return nowNanos - sinceNanos > reactionNanos()

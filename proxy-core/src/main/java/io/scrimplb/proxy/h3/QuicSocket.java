@@ -32,33 +32,45 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands between one UDP socket and Netty's QUIC codec, which it adds when the first client comes. Decides which datagrams the codec gets,
- * and which clients may begin a connection. Runs on the socket's event loop.
+ * Filters the datagrams between a UDP socket and Netty's QUIC codec, and decides which clients may open a connection.
+ * The codec is installed when the first client arrives. Runs on the socket's event loop.
  */
 final class QuicSocket extends ChannelInboundHandlerAdapter {
     /** The largest datagram that clients may send. */
     static final int MAX_DATAGRAM_BYTES = 1_500;
 
-    /** Handshakes at a time with addresses that may be forged. Further clients have to prove theirs, which takes a round trip. */
+    /**
+     * Maximum number of concurrent handshakes with unvalidated addresses. Further clients must validate their address
+     * first, which costs a round trip.
+     */
     static final int MAX_UNPROVED = 16;
 
-    /** The same in one second, for those that fail at once. */
+    /**
+     * Maximum number of handshakes per second with unvalidated addresses. The limit on concurrent handshakes is not
+     * enough, because handshakes that fail immediately never accumulate.
+     */
     static final int MAX_UNPROVED_PER_SECOND = 50;
 
-    /** No connection begins above this part of the memory budget. Browsers then use TCP, which needs a tenth of the memory. */
+    /**
+     * Memory budget utilization above which new connections are refused. Browsers then fall back to TCP, which needs a
+     * tenth of the memory.
+     */
     static final double MAX_UTILIZATION = 0.5;
 
     /**
-     * Bytes that may wait unread before a connection can run out of flow-control credit, which the head of a request needs too. This is half
-     * of the first window, because quiche renews the credit only when half of it has been read. It is much more than the first window of a
-     * stream, because quiche doubles that window for a distant client, and Netty cannot set a limit for it.
+     * The amount of unread data that a client can always send before connection-level flow control blocks all its
+     * requests. It is half of the initial connection window, because quiche renews credit only after half of the window
+     * has been read.
+     *
+     * <p>One stalled upload should not reach this amount. The value is therefore far above a stream's initial window,
+     * which quiche enlarges for distant clients and Netty cannot cap.
      */
     static final int ASSURED_WINDOW_BYTES = 1024 * 1024;
 
-    /** Fits the smallest MTU of IPv6, so it is never fragmented (RFC 9000, 14). */
+    /** Maximum size of outgoing datagrams. It fits the minimum IPv6 MTU, which avoids fragmentation (RFC 9000, 14). */
     private static final int SENT_DATAGRAM_BYTES = 1_232;
 
-    /** A client is given up after this silence, also during a request. It may ask for less. */
+    /** The QUIC idle timeout, which also applies during a request. A client may negotiate a shorter timeout. */
     private static final long SILENCE_SECONDS = 60;
 
     private static final int UNIDIRECTIONAL_STREAMS = 8;
@@ -82,8 +94,11 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final AmplificationLimit amplification = new AmplificationLimit();
 
     /**
-     * The senders of handshakes without a token, by the ID that they chose. Netty answers to whoever has sent a connection's last datagram.
-     * An attacker could begin with a forged address and go on with its own, and the connection would pass {@code allow}.
+     * Maps a client-chosen connection ID to the source address that started the handshake. Only handshakes without a
+     * Retry token are listed. All later datagrams of a handshake must come from the same address.
+     *
+     * <p>This check is needed because Netty replies to the source of the latest datagram. An attacker could start from
+     * a spoofed address that an {@code allow} filter permits, and then finish the handshake from its real address.
      */
     private final Map<ByteBuffer, InetAddress> unproved = new HashMap<>();
 
@@ -92,10 +107,10 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private long secondNanos;
     private int unprovedThisSecond;
 
-    /** Since the handshakes were last checked. */
+    /** Handshake bytes received since the handshake size limit was last checked. */
     private int handshakeBytes;
 
-    // About the datagram that the codec reads at the moment.
+    // State of the datagram that the codec is currently reading.
     private @Nullable DatagramPacket reading;
     private boolean withoutToken;
 
@@ -114,17 +129,19 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         secondNanos = loop.tick();
         loop.share(ctx.channel());
         if (ctx.channel().config() instanceof EpollDatagramChannelConfig epoll) {
-            // Several datagrams with one system call.
+            // Read several datagrams per system call.
             epoll.setMaxDatagramPayloadSize(MAX_DATAGRAM_BYTES);
         }
     }
 
-    /** Whether a datagram that is not empty begins with a packet of a handshake. */
+    /** Returns whether a non-empty datagram starts with a long-header (handshake) packet. */
     static boolean hasLongHeader(ByteBuf datagram) {
         return (datagram.getByte(datagram.readerIndex()) & LONG_HEADER) != 0;
     }
 
-    /** Index of the destination ID, if it is as long as those of this proxy; else negative. */
+    /**
+     * Returns the offset of the destination connection ID, or -1 if its length differs from that of this proxy's IDs.
+     */
     static int ownIdOffset(ByteBuf datagram) {
         int start = datagram.readerIndex();
         if (datagram.readableBytes() <= ID_LENGTH_OFFSET + ConnectionIds.LENGTH) {
@@ -136,7 +153,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         return datagram.getByte(start + ID_LENGTH_OFFSET) == ConnectionIds.LENGTH ? start + ID_LENGTH_OFFSET + 1 : -1;
     }
 
-    /** The destination ID; null if the header is invalid. Shares the memory of the datagram. */
+    /** Returns a view of the datagram's destination connection ID, or null if the header is invalid. */
     private static @Nullable ByteBuffer destination(ByteBuf datagram) {
         int start = datagram.readerIndex();
         if (datagram.readableBytes() < MIN_PACKET_BYTES) {
@@ -188,7 +205,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         loop.memory().enforce();
     }
 
-    /** @param own whether this socket has issued the destination ID, as far as its first bytes tell */
+    /** @param own whether the prefix of the destination ID indicates that this socket issued it */
     private void read(ChannelHandlerContext ctx, DatagramPacket packet, boolean own) {
         ByteBuf datagram = packet.content();
         int size = datagram.readableBytes();
@@ -215,7 +232,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         } finally {
             reading = null;
         }
-        // Netty does not say what it drops, but a connection moves the reader index.
+        // Count the datagram as dropped if the codec neither read from it nor sent a reply. Netty does not report drops
+        // itself.
         if (datagram.readableBytes() == size && output.written() == written) {
             drop(initial ? DropReason.MALFORMED : DropReason.NO_CONNECTION);
         } else {
@@ -257,7 +275,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (resources.exchanges().context().bans().contains(sender)) {
             return DropReason.REFUSED;
         }
-        // With an ID of this socket it goes on with a handshake, or brings its token. H3ClientConnection checks again.
+        // A packet with a connection ID that we issued continues a handshake or carries a Retry token, so let it
+        // through even if no new connections are accepted. The limits are checked again when the connection is set up.
         return own || (!port.drains() && hasRoom(loop) && port.tls().first() != null) ? null : DropReason.LIMIT;
     }
 
@@ -265,7 +284,10 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         return loop.memory().budget().utilization() < MAX_UTILIZATION;
     }
 
-    /** Asked for each first datagram without a token. */
+    /**
+     * Returns whether a client must validate its address with a Retry. Called for each Initial datagram without a
+     * token.
+     */
     private boolean wantsToken() {
         if (loop.now() - secondNanos >= TimeUnit.SECONDS.toNanos(1)) {
             secondNanos = loop.now();
@@ -311,7 +333,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
                 .build();
     }
 
-    /** Netty registers a connection while it reads the first datagram. */
+    /** Sets up a new connection. Netty triggers this while it is reading the connection's first datagram. */
     private void begin(QuicChannel connection) {
         DatagramPacket first = Objects.requireNonNull(reading);
         Runnable proved = () -> {};

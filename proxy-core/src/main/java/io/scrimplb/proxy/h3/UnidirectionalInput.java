@@ -5,8 +5,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * The first handler of a client's unidirectional stream. It drops all but the beginning, which has the type and the settings. Nothing needs
- * the rest, because there is no push and no dynamic table. Netty's decoders would keep it without a limit after an error.
+ * Passes on only the start of a client's unidirectional stream, which contains the stream type and settings, and
+ * discards the rest. The rest is not needed, because push and the dynamic table are disabled. Discarding protects
+ * memory, because after an error Netty's decoders would buffer all further input.
  */
 final class UnidirectionalInput extends ChannelInboundHandlerAdapter {
     static final int MAX_BYTES = 512;

@@ -1,36 +1,49 @@
 package io.scrimplb.proxy.health;
 
 /**
- * Detects endpoints whose workers are occupied by idle connections. Some servers, such as Python's {@code HTTPServer}, accept a new
- * connection only after the previous one has closed. The proxy therefore closes an idle connection while a new one is waiting for its first
- * response. If the response then arrives, the endpoint gets a strike.
+ * Detects endpoints whose workers are blocked by idle keep-alive connections. Some servers, such as Python's {@code
+ * HTTPServer}, accept a new connection only after the previous one has closed.
  *
- * <p>A strike proves nothing, because two overlapping slow requests look the same, so the first strike has no effect. Each further strike
- * turns keep-alive off for a growing number of responses. In between, connections are pooled again, which lets the endpoint show that it
- * serves several of them. Keep-alive then stays on for good.
+ * <p>As a test, the proxy closes an idle connection while a new connection is waiting for its first response. If the
+ * response then arrives, the idle connection was probably blocking a worker.
  *
- * <p>This class is thread-safe and takes no locks; its counts are approximate. Times are {@link System#nanoTime()}.
+ * <p>The first positive test is ignored, because it may be a coincidence. Each further one turns keep-alive off
+ * temporarily, for a growing number of responses. If the endpoint ever proves that it can serve several connections at
+ * once, keep-alive stays on permanently.
+ *
+ * <p>This class is thread-safe and takes no locks; its counts are approximate. Times are {@link System#nanoTime()}
+ * values.
  */
 public final class BlockedWorkerDetector {
     /** Time after which a new connection without a response counts as waiting. */
     public static final long WAIT_NANOS = 150_000_000L;
 
-    /** How long a report counts: until each event loop has swept its pool. */
+    /**
+     * How long the detector remembers that a new connection is waiting for its first response. This gives every event
+     * loop time to check its pool and close an idle connection that may be blocking the endpoint.
+     */
     private static final long REPORT_NANOS = 300_000_000L;
 
-    /** How long a suspicion lasts. */
+    /** How long an endpoint remains suspected of having blocked workers. */
     private static final long SUSPICION_NANOS = 600_000_000_000L;
 
-    // Successive strikes turn keep-alive off for 0, 16, 256 and 4,096 responses.
+    // Each time that an idle connection appears to have blocked the endpoint, keep-alive is turned off for longer: for
+    // 0, 16, 256 and finally 4,096 responses.
     private static final int PENALTY_FACTOR = 16;
     private static final int MAX_PENALTY = 4096;
 
-    /** What has been done for a new connection that is waiting. */
+    /**
+     * What the proxy has done so far to free an endpoint worker for a new connection that is waiting for its first
+     * response.
+     */
     private enum Relief {
         NONE,
-        /** Another connection became idle, and was kept to see whether the response arrives anyway. */
+        /**
+         * Another connection to the endpoint became idle, but was left open to see whether the waiting connection gets
+         * its response anyway.
+         */
         POSTPONED,
-        /** Another connection was closed. */
+        /** An idle connection to the endpoint was closed, to free a worker for the waiting connection. */
         GRANTED
     }
 
@@ -45,15 +58,18 @@ public final class BlockedWorkerDetector {
     private volatile int remainingCloses;
     private volatile int nextPenalty;
 
-    /** A new connection still has no response. */
+    /** Records that a new connection is still waiting for its response. */
     public void waiting(long nowNanos) {
         waitingNanos = nowNanos;
         checkTimedOut = false;
     }
 
     /**
-     * Records that a health check has timed out. If another connection was holding a worker, the longest penalty applies immediately,
-     * because further timeouts would make the endpoint unhealthy. A sweep may find that connection only after this call.
+     * Records that a health check has timed out.
+     *
+     * <p>If an idle connection is suspected of blocking the endpoint's worker, keep-alive is turned off for the maximum
+     * period at once, because further timeouts would make the endpoint unhealthy. The same happens if such a connection
+     * is found later.
      */
     public void checkTimedOut(long nowNanos) {
         checkTimedOut = true;
@@ -80,8 +96,9 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Records a complete response on a reused connection. If a new connection was served since the previous response, the endpoint has
-     * several workers. This also covers connections in the pools of different event loops.
+     * Records a complete response on a reused connection. If the endpoint served a new connection since this
+     * connection's previous response, it has handled two open connections at once. It is then known to have several
+     * workers.
      */
     public void servedAgain(long previousResponseNanos) {
         if (!concurrent && previousResponseNanos != 0 && newConnectionServedNanos - previousResponseNanos > 0) {
@@ -89,14 +106,17 @@ public final class BlockedWorkerDetector {
         }
     }
 
-    /** The endpoint has answered on two connections that are both open, so it has more than one worker. */
+    /** Records that the endpoint has responded on two open connections, and so has more than one worker. */
     public void servesSeveral() {
         if (!concurrent) {
             concurrent = true;
         }
     }
 
-    /** Returns whether the caller has to close an idle connection, because a new connection may be waiting for its worker. */
+    /**
+     * Returns whether the caller must close an idle connection, because it may be occupying the endpoint worker that a
+     * new connection is waiting for.
+     */
     public boolean shouldCloseIdle(long nowNanos) {
         if (!isWaiting(nowNanos)) {
             return false;
@@ -110,10 +130,12 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Returns whether the caller has to close a connection after its response instead of pooling it.
+     * Returns whether the caller must close a connection after its response instead of pooling it.
      *
-     * @param alone whether the endpoint has no other request. Each such response with keep-alive reduces the next penalty, so that occasional
-     *     false strikes do not add up
+     * <p>Each detection of a blocked worker turns keep-alive off for longer. To keep occasional false detections from
+     * adding up, a call with {@code alone} set while keep-alive is on shortens the next such period by one response.
+     *
+     * @param alone whether the endpoint has no other request
      */
     public boolean shouldCloseAfterResponse(boolean alone, long nowNanos) {
         if (concurrent) {
@@ -132,7 +154,8 @@ public final class BlockedWorkerDetector {
         if (alone && penalty > 0) {
             nextPenalty = penalty - 1;
         }
-        // A busy client may reuse the connection so quickly that no sweep finds it idle.
+        // Check now whether to close the connection. A busy client may reuse it so quickly that the periodic check of
+        // the pool never finds it idle.
         return shouldCloseIdle(nowNanos);
     }
 
@@ -141,7 +164,7 @@ public final class BlockedWorkerDetector {
         return reported != 0 && nowNanos - reported < REPORT_NANOS;
     }
 
-    /** Whether a new connection has recently waited beside an idle one. */
+    /** Returns whether a new connection recently had to wait while another connection was idle. */
     public boolean mayLackWorkers(long nowNanos) {
         return suspectedNanos != 0 && nowNanos - suspectedNanos < SUSPICION_NANOS;
     }

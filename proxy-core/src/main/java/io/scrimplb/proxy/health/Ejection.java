@@ -3,15 +3,16 @@ package io.scrimplb.proxy.health;
 import java.time.Instant;
 
 /**
- * An endpoint is put aside after failures. It comes back after a trial in the background, and not by a client's request. Immutable. Times
- * in ns are {@link System#nanoTime()}.
+ * Describes the ejection of an endpoint after failures. The endpoint is restored by a background probe ("trial") rather
+ * than by a client request. Immutable. Timestamps in nanoseconds are {@link System#nanoTime()} values.
  *
- * @param since when the first of the failures was noticed
- * @param sinceNanos the same
- * @param failures failed attempts and trials in a row, those before the last short return included; at least 1
- * @param fromNanos time of the last failure
- * @param restNanos time from then to the next trial
- * @param inTrial whether a trial has begun and its result is not known
+ * @param since when the first failure was detected
+ * @param sinceNanos {@code since} as a nanosecond timestamp
+ * @param failures the number of consecutive failed attempts and probes, including those before a brief recovery; at
+ *     least 1
+ * @param fromNanos the time of the latest failure
+ * @param restNanos the backoff from the latest failure to the next probe
+ * @param inTrial whether a probe is in progress
  */
 public record Ejection(
         EjectionReason reason,
@@ -21,16 +22,16 @@ public record Ejection(
         long fromNanos,
         long restNanos,
         boolean inTrial) {
-    /** Part of the rest that is random, so that load balancers don't try an endpoint at the same moment. */
+    /** Fraction of the backoff that is randomized, so that load balancers don't all probe an endpoint at once. */
     static final double JITTER = 0.25;
 
-    /** More would overflow. */
+    /** Limits the backoff exponent to prevent overflow. */
     private static final int MAX_DOUBLINGS = 20;
 
     /**
-     * Time until the next trial. Doubles with each failure.
+     * Returns the backoff before the next probe, which doubles with each failure.
      *
-     * @param random from 0 to 1
+     * @param random a random value from 0 to 1
      */
     static long restNanos(EjectionReason reason, int failures, double random) {
         int doublings = Math.min(failures - 1, MAX_DOUBLINGS);
@@ -38,18 +39,20 @@ public record Ejection(
         return (long) (rest * (1 - JITTER * random));
     }
 
-    /** @param hurry whether requests wait for the endpoint. It then gets only the shortest rest */
+    /** @param hurry whether requests are waiting for the endpoint, in which case the minimum backoff applies */
     boolean trialIsDue(long nowNanos, boolean hurry) {
         long rest = hurry && !inTrial ? Math.min(reason.firstRestNanos(), restNanos) : restNanos;
         return nowNanos - fromNanos >= rest;
     }
 
-    /** The same ejection during a trial. If the result never comes, another trial follows after the longest rest. */
+    /**
+     * Returns a copy with a probe in progress. If the probe never completes, another starts after the maximum backoff.
+     */
     Ejection begunTrial(long nowNanos) {
         return new Ejection(reason, since, sinceNanos, failures, nowNanos, reason.maxRestNanos(), true);
     }
 
-    /** The same ejection after one more failure. */
+    /** Returns a copy that records one more failure. */
     Ejection failedAgain(long nowNanos, double random) {
         long rest = restNanos(reason, failures + 1, random);
         return new Ejection(reason, since, sinceNanos, failures + 1, nowNanos, rest, false);

@@ -1,16 +1,16 @@
 package io.scrimplb.proxy.health;
 
-/** Why an endpoint was put aside, and how long it rests before it is tried again. */
+/** The reason why an endpoint was ejected, which determines the backoff before it is probed. */
 public enum EjectionReason {
-    /** It refuses connections, or does not respond to them. */
+    /** Connections to the endpoint are refused or time out. */
     UNREACHABLE("does not accept connections", 250, 30_000),
-    /** It accepts connections, but the TLS handshake fails. */
+    /** The endpoint accepts connections, but the TLS handshake fails. */
     HANDSHAKE("cannot be reached over https", 250, 30_000),
-    /** It accepts connections, but lets requests wait, and a request of the proxy too. */
+    /** The endpoint accepts connections, but responds to neither client requests nor the proxy's probe. */
     SILENT("accepts connections but does not respond", 500, 30_000),
-    /** It accepts connections, but closes them without an answer, those of the proxy too. */
+    /** The endpoint accepts connections but closes them without responding, even to the proxy's probe. */
     CLOSING("closes connections without responding", 500, 30_000),
-    /** Many of its answers are server errors, and few of the others' are. */
+    /** The endpoint returns far more server errors than the other endpoints. */
     ERRORS("returns server errors, unlike the other endpoints", 10_000, 300_000);
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -25,22 +25,28 @@ public enum EjectionReason {
         this.maxRestNanos = maxRestMillis * NANOS_PER_MILLI;
     }
 
-    /** The reason as the end of a sentence that begins with the endpoint. */
+    /** Returns a phrase that completes a sentence starting with the endpoint's name. */
     public String description() {
         return description;
     }
 
-    /** Whether no connection can be made, which is a fact. The other reasons are judgements about answers, and may be wrong. */
+    /**
+     * Returns whether the reason is a connection failure. The other reasons are heuristics based on responses, and may
+     * be wrong.
+     */
     public boolean unreachable() {
         return this == UNREACHABLE || this == HANDSHAKE;
     }
 
-    /** Rest before the first trial. An application that restarts quickly is back as quickly. */
+    /**
+     * Returns the backoff before the first probe, which is short so that a quickly restarted application is restored
+     * quickly.
+     */
     long firstRestNanos() {
         return firstRestNanos;
     }
 
-    /** Longest rest, before jitter. */
+    /** Returns the maximum backoff, before jitter. */
     long maxRestNanos() {
         return maxRestNanos;
     }

@@ -7,55 +7,69 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether an endpoint is put aside after failures, and what its earlier failures mean for the next ones. Thread-safe, without locks.
- * Times are {@link System#nanoTime()}.
+ * Tracks whether an endpoint is ejected, along with the failure history that determines its backoff. Thread-safe and
+ * lock-free. Times are {@link System#nanoTime()} values.
  */
 public final class EjectionState {
-    /** An endpoint that fails again so soon after its return rests longer than before. In longest rests for that reason. */
+    /**
+     * If an endpoint fails again soon after recovering, its backoff continues to grow. This constant defines "soon", as
+     * a multiple of the maximum backoff.
+     */
     static final int RELAPSE_RESTS = 2;
 
-    /** Time that an application may need for a restart. Afterwards, clients learn at once that it does not work. */
+    /**
+     * How long requests wait for an endpoint that has started refusing connections, on the assumption that its
+     * application is restarting. After this time, requests fail immediately.
+     */
     static final long RESTART_NANOS = 30_000_000_000L;
 
-    /** Enough to repeat a lost packet, which happens after 1 s (RFC 6298, 2.1). */
+    /**
+     * How long an endpoint may be unreachable before the cause is assumed to be more than one lost packet. TCP
+     * retransmits a lost packet after 1 s (RFC 6298, 2.1).
+     */
     static final long LOST_PACKET_NANOS = 1_500_000_000L;
 
-    /** How long a silent endpoint may just be busy. With the wait before its ejection, the usual minute for a response. */
+    /**
+     * For this long after being ejected, an unresponsive endpoint is assumed to be busy rather than dead. Ejection
+     * takes about 10 s, so the two periods add up to the usual one-minute response timeout.
+     */
     static final long BUSY_NANOS = 50_000_000_000L;
 
     private final AtomicReference<@Nullable Ejection> current = new AtomicReference<>();
 
-    /** Failures of the last ejection, and when it ended. */
+    /** The failure count of the previous ejection, and the time at which it ended. */
     private volatile int earlierFailures;
 
     private volatile long returnedNanos;
 
-    /** Whether the last connect was refused, so that the machine runs, but not the application. */
+    /** Whether the last connection attempt was refused, meaning that the host is up but the application is not. */
     private volatile boolean refused;
 
-    /** When its host last acknowledged a request that waits there; 0 for never. */
+    /** When the endpoint's host last acknowledged a pending request, or 0 if it never has. */
     private volatile long busyNanos;
 
-    /** Whether it has ever accepted a connection. */
+    /** Whether the endpoint has ever accepted a connection. */
     private volatile boolean wasConnected;
 
-    /** Whether it is put aside after failures. */
     public boolean isEjected() {
         return current.get() != null;
     }
 
-    /** Whether it is put aside because no connection can be made. */
+    /** Returns whether the endpoint is ejected because connections fail. */
     public boolean isUnreachable() {
         Ejection now = current.get();
         return now != null && now.reason().unreachable();
     }
 
-    /** Whether it has ever accepted a connection. */
+    /** Returns whether the endpoint has ever accepted a connection. */
     public boolean wasConnected() {
         return wasConnected;
     }
 
-    /** Whether it gives no answers at all. One connection that takes long is not enough to say so. */
+    /**
+     * Returns whether the endpoint has stopped responding entirely. A single slow connection attempt is not enough
+     * evidence.
+     */
     boolean isDead(long nowNanos) {
         Ejection now = current.get();
         if (now == null) {
@@ -69,44 +83,51 @@ public final class EjectionState {
         };
     }
 
-    /** Whether it is put aside because of its answers. */
+    /** Returns whether the endpoint is ejected because of its responses rather than connection failures. */
     boolean isJudged() {
         Ejection now = current.get();
         return now != null && !now.reason().unreachable();
     }
 
-    /** Time since it was put aside because a connection took long; 0 if it is in use, or was put aside for another reason. */
+    /**
+     * Returns the time since the endpoint was ejected for a slow connection attempt, or 0 if it is not ejected for that
+     * reason.
+     */
     public long slowNanos(long nowNanos) {
         Ejection now = current.get();
         return now == null || refused || now.reason() != EjectionReason.UNREACHABLE ? 0 : nowNanos - now.sinceNanos();
     }
 
-    /** A request waits at the endpoint, and its host is there. */
+    /** Records that a request is pending at the endpoint and that its host is alive. */
     public void busy(long nowNanos) {
         busyNanos = nowNanos;
     }
 
-    /** Whether it was {@link #busy} a moment ago. A connect without an answer then only means that its backlog is full. */
+    /**
+     * Returns whether the endpoint was recently {@link #busy}. If so, a connect timeout only means that its backlog is
+     * full.
+     */
     public boolean isBusy(long nowNanos) {
         long seen = busyNanos;
         return seen != 0 && nowNanos - seen < LOST_PACKET_NANOS;
     }
 
-    /** Since when and why it is put aside; empty if it is not. */
+    /** Returns the current ejection, or empty if the endpoint is not ejected. */
     public Optional<Ejection> ejection() {
         return Optional.ofNullable(current.get());
     }
 
     /**
-     * An attempt has ended.
+     * Records the outcome of an attempt.
      *
-     * @return whether the endpoint was put aside because of it
+     * @return whether this outcome caused the endpoint to be ejected
      */
     public boolean ended(Outcome outcome, long nowNanos) {
         refused = outcome == Outcome.REFUSED;
         Ejection before = current.get();
         if (refused && before != null && !before.reason().unreachable()) {
-            // A fact replaces a guess.
+            // Change the ejection reason to UNREACHABLE. A refused connection is stronger evidence than the response
+            // problems for which the endpoint was ejected.
             return current.compareAndSet(before, begin(EjectionReason.UNREACHABLE, nowNanos));
         }
         return switch (outcome) {
@@ -117,9 +138,9 @@ public final class EjectionState {
     }
 
     /**
-     * Puts the endpoint aside. Does nothing if it is aside already.
+     * Ejects the endpoint.
      *
-     * @return whether it was in use until now
+     * @return false if it was already ejected
      */
     public boolean eject(EjectionReason reason, long nowNanos) {
         return current.get() == null && current.compareAndSet(null, begin(reason, nowNanos));
@@ -133,8 +154,8 @@ public final class EjectionState {
     }
 
     /**
-     * Whether the endpoint accepted connections until a moment ago, and refuses them now. So it probably restarts, and a request may
-     * wait for it.
+     * Returns whether the endpoint only recently started refusing connections. It is then probably restarting, so
+     * requests may wait for it.
      */
     public boolean mayBeRestarting(long nowNanos) {
         Ejection now = current.get();
@@ -142,10 +163,10 @@ public final class EjectionState {
     }
 
     /**
-     * Whether to try the endpoint in the background now. The caller does so, and reports the result.
+     * Claims the next background probe if it is due. The caller must then run the probe and report its result.
      *
-     * @param hurry whether requests wait for it
-     * @return at most once until the result is known
+     * @param hurry whether requests are waiting for the endpoint
+     * @return true if the caller should probe; true is returned only once per probe
      */
     public boolean beginTrial(long nowNanos, boolean hurry) {
         Ejection before = current.get();
@@ -154,7 +175,7 @@ public final class EjectionState {
                 && current.compareAndSet(before, before.begunTrial(nowNanos));
     }
 
-    /** A trial in the background has failed. The next one comes later. */
+    /** Records a failed probe, which increases the backoff. */
     public void trialFailed(long nowNanos) {
         Ejection before = current.get();
         if (before != null) {
@@ -163,9 +184,9 @@ public final class EjectionState {
     }
 
     /**
-     * A connection was made, which ends an ejection for failed connects.
+     * Records a successful connection, which ends an ejection caused by connection failures.
      *
-     * @return whether the endpoint is back in use
+     * @return whether the endpoint was restored
      */
     public boolean connected(long nowNanos) {
         if (!wasConnected) {
@@ -175,7 +196,7 @@ public final class EjectionState {
         return before != null && before.reason().unreachable() && comeBack(before, nowNanos);
     }
 
-    /** A response has come, which ends an ejection for missing answers or for a full backlog. */
+    /** Records a response, which ends an ejection caused by missing responses or a full backlog. */
     public void answered(long nowNanos) {
         Ejection before = current.get();
         boolean refuted = before != null
@@ -189,7 +210,7 @@ public final class EjectionState {
         }
     }
 
-    /** The endpoint has passed a trial that refutes the reason. */
+    /** Restores the endpoint after a successful probe. */
     public void trialPassed(long nowNanos) {
         Ejection before = current.get();
         if (before != null) {

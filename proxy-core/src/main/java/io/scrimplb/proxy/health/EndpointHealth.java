@@ -11,11 +11,12 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares the {@link HealthState} of an endpoint between threads, and combines it with what requests have shown about the endpoint. The results
- * are its {@link #standing} for new requests and the {@link #liveness} of its application. This class is thread-safe and takes no locks.
+ * Shares the {@link HealthState} of an endpoint between threads, and combines it with the failures that requests have
+ * seen. From these it derives how suitable the endpoint is for new requests ({@link #standing}) and whether its
+ * application is running ({@link #liveness}). This class is thread-safe and takes no locks.
  */
 public final class EndpointHealth {
-    /** Least time between two extra checks, which strangers and members can cause. */
+    /** Minimum interval between unscheduled checks, which clients and members can trigger. */
     static final long DOUBT_PAUSE_NANOS = 1_000_000_000L;
 
     private static final AtomicReferenceFieldUpdater<EndpointHealth, HealthState> STATE =
@@ -26,23 +27,26 @@ public final class EndpointHealth {
     private final StallDetector stall = new StallDetector();
     private final AtomicBoolean wakeUpAsked = new AtomicBoolean();
 
-    // Most endpoints never need it.
+    // Created lazily, because most endpoints never need it.
     private volatile @Nullable ErrorWindow errors;
 
-    /** Null if it has no health check. */
+    /** Null if the endpoint has no health check. */
     private volatile @Nullable Checker checker;
 
-    /** When the last hold ended, as {@link System#nanoTime()}; 0 if there was none. */
+    /**
+     * The {@link System#nanoTime()} at which the endpoint's member last suspended or resumed traffic to it, or 0 if
+     * that has never happened.
+     */
     private volatile long releasedNanos;
 
     private volatile long doubtedNanos = System.nanoTime() - DOUBT_PAUSE_NANOS;
 
-    /** Runs the health checks of one endpoint. Both methods are called on any thread and must not block. */
+    /** Runs the health checks of one endpoint. Its methods may be called from any thread and must not block. */
     public interface Checker {
-        /** Forgets the results so far, and checks. */
+        /** Discards previous results and schedules a new check. */
         void restart();
 
-        /** As {@link #restart}, but the endpoint serves meanwhile. */
+        /** Like {@link #restart}, but the endpoint keeps serving until the result is known. */
         void resume();
 
         /** Checks now. One failure makes the endpoint unhealthy. */
@@ -61,22 +65,25 @@ public final class EndpointHealth {
         update(before -> before.with(reported, Instant.now()));
     }
 
-    /** From now on no request waits for a hold, because nobody would end it. */
+    /**
+     * Stops requests from waiting for this paused or sleeping endpoint. Called when the endpoint's member has stopped
+     * reporting, because the endpoint can resume only through a report from that member.
+     */
     public void abandonHolds() {
         update(before -> before.withHoldsAbandoned(Instant.now()));
     }
 
-    /** The endpoint is new or has changed. It is not {@link #fit} until {@link #checked} is called. */
+    /** Marks a new or changed endpoint as not {@link #fit} until {@link #checked} is called. */
     public void requireCheck() {
         update(before -> before.withCheckDue(System.nanoTime(), Instant.now()));
     }
 
-    /** Sets the result of its health checks: why it is unhealthy, or null if it is healthy or not checked. */
+    /** Sets the health check result. Pass null if the endpoint is healthy or has no check. */
     public void checked(@Nullable FailedCheck failed) {
         update(before -> before.withCheckResult(failed, Instant.now()));
     }
 
-    /** Sets whether its health checks fail by timing out. */
+    /** Records whether the latest health check timed out. */
     public void checkTimedOut(boolean timedOut, long nowNanos) {
         update(before -> before.withCheckTimedOut(timedOut, nowNanos, Instant.now()));
     }
@@ -95,7 +102,8 @@ public final class EndpointHealth {
                 after = after.withCheckDue(System.nanoTime(), Instant.now());
             }
             if (before.isHeld() != after.isHeld()) {
-                // A request that sees the new state must not find the failures or connections of the previous process.
+                // The application is being stopped or started. Discard the old process's failures and connections
+                // before publishing the new state, so that no request attributes them to the new process.
                 releasedNanos = System.nanoTime();
                 ejection.trialPassed(releasedNanos);
                 stall.answered();
@@ -116,12 +124,12 @@ public final class EndpointHealth {
         }
     }
 
-    /** Sets what runs its health checks; null if it has none. */
+    /** Sets the health checker, or null if the endpoint has no health check. */
     public void checker(@Nullable Checker runs) {
         checker = runs;
     }
 
-    /** There is a sign that the application is not ready. Its health check decides, if it has one. */
+    /** Triggers a health check, if the endpoint has one, because the application appears not to be ready. */
     public void doubt(long nowNanos) {
         Checker runs = checker;
         if (runs != null && nowNanos - doubtedNanos >= DOUBT_PAUSE_NANOS) {
@@ -130,7 +138,10 @@ public final class EndpointHealth {
         }
     }
 
-    /** Call this before an ejection ends. An application that was gone may accept connections before it is ready. */
+    /**
+     * Call this before ending an ejection. If the endpoint was considered dead, it must pass a new health check,
+     * because a restarted application may accept connections before it is ready.
+     */
     public void returns(long nowNanos) {
         Checker checks = checker;
         if (checks != null && ejection.isDead(nowNanos)) {
@@ -139,26 +150,27 @@ public final class EndpointHealth {
         }
     }
 
-    /** Whether it sleeps, and nobody has asked for it since its member's last report. */
+    /**
+     * Returns whether the caller should ask for the endpoint to be woken up. While the endpoint sleeps, only the first
+     * call after each report from its member returns true.
+     */
     public boolean askToWake() {
         return hold() == Hold.SLEEPING && wakeUpAsked.compareAndSet(false, true);
     }
 
-    /** Whether it is put aside after failures. */
     public EjectionState ejection() {
         return ejection;
     }
 
-    /** Whether it lets requests wait. */
     public StallDetector stall() {
         return stall;
     }
 
-    /** Its server errors. */
+    /** Returns the endpoint's recent server errors. */
     public ErrorWindow errors() {
         ErrorWindow known = errors;
         if (known == null) {
-            // If two threads do this at the same time, one answer is forgotten.
+            // Create the window without locking. If two threads race, only one error goes uncounted.
             known = new ErrorWindow();
             errors = known;
         }
@@ -167,7 +179,7 @@ public final class EndpointHealth {
 
     // ---- Results
 
-    /** Returns how suitable the endpoint is for a new request at this time of {@link System#nanoTime()}. */
+    /** Returns how suitable the endpoint is for a new request at the given {@link System#nanoTime()}. */
     public Standing standing(long nowNanos) {
         Standing standing = state.standing();
         if (standing == Standing.EXCLUDED || !ejection.isEjected()) {
@@ -179,17 +191,23 @@ public final class EndpointHealth {
         return standing == Standing.FIT ? Standing.DOUBTED : standing;
     }
 
-    /** Returns whether the standing is {@link Standing#FIT}, which does not depend on the time. */
+    /**
+     * Returns whether the endpoint has no known problem ({@link Standing#FIT}). Unlike {@code standing}, this does not
+     * need the current time.
+     */
     public boolean fit() {
         return state.standing() == Standing.FIT && !ejection.isEjected();
     }
 
-    /** Returns whether the standing is {@link Standing#EXCLUDED}, which does not depend on the time. */
+    /**
+     * Returns whether the endpoint must not receive requests at all ({@link Standing#EXCLUDED}). Unlike {@code
+     * standing}, this does not need the current time.
+     */
     public boolean isExcluded() {
         return state.standing() == Standing.EXCLUDED;
     }
 
-    /** Returns whether the application is running at this time of {@link System#nanoTime()}. */
+    /** Returns whether the application is running at the given {@link System#nanoTime()}. */
     public Liveness liveness(long nowNanos) {
         return state.liveness(ejection.isDead(nowNanos), checker != null, nowNanos);
     }
@@ -198,7 +216,10 @@ public final class EndpointHealth {
         return fact == EndpointFact.EJECTED ? ejection.isEjected() : state.has(fact);
     }
 
-    /** Everything that speaks against the endpoint, and since when. Empty if it is {@link #fit} and does not wait. */
+    /**
+     * Returns every reason to avoid the endpoint, with the time since which it has applied. The map is empty if the
+     * endpoint is {@link #fit} and its version is allowed to serve.
+     */
     public Map<EndpointFact, Instant> facts() {
         Map<EndpointFact, Instant> facts = state.copyFacts();
         ejection.ejection().ifPresent(ejected -> facts.put(EndpointFact.EJECTED, ejected.since()));
@@ -206,8 +227,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Whether a person has taken the endpoint out of service: it drains or is disabled. It finishes its work and gets no new
-     * requests, not even if there is no other endpoint.
+     * Returns whether an operator has drained or disabled the endpoint. It then finishes its requests but receives no
+     * new requests, even if no other endpoint is available.
      */
     public boolean outOfService() {
         return state.isOutOfService();
@@ -217,23 +238,30 @@ public final class EndpointHealth {
         return state.hold();
     }
 
-    /** Whether its member keeps requests and health checks away from it. */
+    /**
+     * Returns whether requests and health checks are suspended at the request of the member that runs this endpoint.
+     */
     public boolean isHeld() {
         return state.isHeld();
     }
 
-    /** Whether a connection from this time of {@link System#nanoTime()} may lead to a process that is stopped or replaced. */
+    /**
+     * Returns whether a connection opened at the given {@link System#nanoTime()} may lead to a process that has since
+     * been stopped or replaced.
+     */
     public boolean outdates(long nanos) {
         long released = releasedNanos;
         return isHeld() || (released != 0 && nanos - released < 0);
     }
 
-    /** Whether it is unchecked, and became so after a time of {@link System#nanoTime()}. */
+    /**
+     * Returns whether the endpoint is waiting for a check that was requested after the given {@link System#nanoTime()}.
+     */
     public boolean becameUncheckedAfter(long nanos) {
         return state.becameUncheckedAfter(nanos);
     }
 
-    /** Why it is unhealthy; empty if it is healthy or not checked. */
+    /** Returns the health check failure, or empty if the endpoint is healthy or not checked. */
     public Optional<FailedCheck> failedCheck() {
         return state.failedCheck();
     }

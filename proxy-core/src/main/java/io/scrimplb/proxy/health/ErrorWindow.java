@@ -5,13 +5,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bad answers of one kind that an endpoint has given in a window of time. Each client counts twice at most, because a single one may cause
- * them on purpose. Thread-safe, without locks; an answer that arrives when a window ends may be lost.
+ * Counts an endpoint's error responses within a time window. Each client counts at most twice, because a single client
+ * may provoke errors on purpose. Thread-safe and lock-free; a sample may be lost when a window ends.
  */
 public final class ErrorWindow {
     static final long WINDOW_NANOS = 10_000_000_000L;
 
-    /** Counted answers before the endpoint is compared with the others. They come from three clients or more. */
+    /**
+     * Once an endpoint has this many errors, its error rate is compared with the rates of the other endpoints. Reaching
+     * this count takes at least three clients, because only two errors are counted per client.
+     */
     static final int LEAST = 5;
 
     private static final int IPV6_NETWORK_BYTES = 8;
@@ -19,7 +22,7 @@ public final class ErrorWindow {
 
     private final AtomicInteger all = new AtomicInteger();
 
-    /** 32 counters of two bits, each for some of the clients, from 0 to 2. */
+    /** 32 two-bit counters that saturate at 2. Each client is hashed to one of them. */
     private final AtomicLong byClient = new AtomicLong();
 
     private volatile boolean begun;
@@ -27,10 +30,10 @@ public final class ErrorWindow {
     private volatile long responsesBefore;
 
     /**
-     * Adds a bad answer.
+     * Records an error response.
      *
-     * @param responses responses of the endpoint since it was added, this one included
-     * @return whether to compare the endpoint with the others
+     * @param responses the endpoint's total number of responses, including this one
+     * @return whether the endpoint should now be compared with the other endpoints
      */
     public boolean add(InetAddress client, long responses, long nowNanos) {
         if (!isCurrent(nowNanos)) {
@@ -52,14 +55,17 @@ public final class ErrorWindow {
         return false;
     }
 
-    /** From 0 to 31. Whoever has one IPv6 address has the whole network. */
+    /**
+     * Hashes a client to a group from 0 to 31. IPv6 clients are hashed by network, since a client controls its entire
+     * /64.
+     */
     private static int group(InetAddress client) {
         byte[] address = client.getAddress();
         int hash = 0;
         for (int i = 0; i < Math.min(address.length, IPV6_NETWORK_BYTES); i++) {
             hash = 31 * hash + address[i];
         }
-        // Fibonacci hashing: neighbours get different groups.
+        // Fibonacci hashing puts adjacent addresses in different groups.
         return hash * 0x9E37_79B9 >>> 27;
     }
 
@@ -73,20 +79,24 @@ public final class ErrorWindow {
     }
 
     /**
-     * Part of the answers that were bad, from 0 to 1, with two of each client at most. So it sinks during a window with many requests.
+     * Returns the error rate in the current window, from 0 to 1. It counts every response but at most two errors per
+     * client, so repeated errors from the same clients do not raise it.
      *
-     * @param responses as for {@link #add}
+     * @param responses see {@link #add}
      */
     double countedShare(long responses, long nowNanos) {
         return isCurrent(nowNanos) ? (double) counted() / Math.max(1, responses - responsesBefore) : 0;
     }
 
-    /** Number of bad answers in the last window, even if it has just ended. */
+    /** Returns the number of errors in the latest window, even if that window has just ended. */
     long all(long nowNanos) {
         return isRecent(nowNanos) ? all.get() : 0;
     }
 
-    /** Number of answers since the last window began, or since the endpoint was added if there was no bad one lately. */
+    /**
+     * Returns the number of responses since the latest window began, or the endpoint's total if it has had no recent
+     * errors.
+     */
     long responses(long responses, long nowNanos) {
         return isRecent(nowNanos) ? responses - responsesBefore : responses;
     }

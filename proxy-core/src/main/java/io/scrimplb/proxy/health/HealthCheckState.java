@@ -5,26 +5,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * The results of the health checks of one endpoint. Decides whether the endpoint is healthy, and when to check it again. After
- * {@link #restart}, the first answer decides. Free of I/O and clock; not thread-safe.
+ * Decides from an endpoint's health check results whether it is healthy and when to check it next. After {@link
+ * #restart}, the first response is decisive. This class does no I/O and reads no clock. Not thread-safe.
  */
 public final class HealthCheckState {
     /**
-     * Longest time until the next check while the last result contradicts the state. A fault is so confirmed within seconds, and so is
-     * its end, however long the interval is.
+     * Maximum check interval while the latest result contradicts the current state. A failure or recovery is thus
+     * confirmed within seconds, whatever the configured interval.
      */
     static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Least time between two checks of a healthy endpoint that another load balancer checks. Notices what the other one does not:
-     * because it cannot reach the endpoint's application, does not know it, or was stopped.
+     * Minimum interval between checks of a healthy endpoint that another load balancer is responsible for. These spot
+     * checks are needed because that load balancer may have stopped, may be unable to reach the endpoint, or may not
+     * know about it.
      */
     static final long SPOT_CHECK_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** Checks that follow each other quickly while an application starts. */
+    /** Number of checks made at a short interval while an application is starting. */
     static final int STARTING_CHECKS = 60;
 
-    /** Each interval varies by this part of it, up and down, so that checks that began together spread. */
+    /**
+     * Fraction by which each interval is randomly lengthened or shortened, so that checks that started together drift
+     * apart.
+     */
     private static final double JITTER = 0.1;
 
     private final RandomGenerator random;
@@ -33,15 +37,19 @@ public final class HealthCheckState {
     private boolean passedOnce;
     private boolean undecided;
 
-    /** Quick checks that are left for an application that starts. */
+    /** Number of short-interval checks remaining for a starting application. */
     private int starting;
 
-    /** Results in a row that contradict the state. */
+    /** Number of consecutive results that contradict the current state. */
     private int contradictions;
 
     /**
-     * @param local whether the endpoint is on this host. Failures then count only once a check has passed: an application may not
-     *     be reachable from its own host at the address that others use
+     * Creates the state for one endpoint.
+     *
+     * <p>For an endpoint on this host, failures are ignored until one check has passed. Checks use the address that
+     * other hosts use, which may not be reachable from this host even if the application is healthy.
+     *
+     * @param local whether the endpoint is on this host
      */
     public HealthCheckState(RandomGenerator random, boolean local) {
         this.random = random;
@@ -52,7 +60,7 @@ public final class HealthCheckState {
         return healthy;
     }
 
-    /** The endpoint is new or has changed, so the results so far do not count. */
+    /** Discards previous results because the endpoint is new or has changed. */
     public void restart() {
         undecided = true;
         healthy = true;
@@ -61,9 +69,10 @@ public final class HealthCheckState {
     }
 
     /**
-     * Adds the result of a check. One refused connection makes an endpoint unhealthy, because the application that comes back is a new one.
+     * Records a check result. A single refused connection is enough to mark the endpoint unhealthy. A refusal means
+     * that the application's process has exited, and the process that replaces it must be checked first.
      *
-     * @param outcome {@link Outcome#ANSWERED} if it passed
+     * @param outcome {@link Outcome#ANSWERED} if the check passed
      * @return whether there is a new verdict
      */
     public boolean add(Outcome outcome, HealthCheckSpec spec) {
@@ -75,7 +84,8 @@ public final class HealthCheckState {
             return false;
         }
         contradictions++;
-        // A check that is late may wait behind a client's request, so a single one never decides.
+        // Decide on a single result if the connection was refused, or if the endpoint's health is still unknown. One
+        // timeout is never enough, because the check may just be queued behind a client's request.
         boolean certain = outcome == Outcome.REFUSED || (undecided && outcome != Outcome.TIMEOUT);
         if (!certain && contradictions < (healthy ? spec.down() : spec.up())) {
             return false;
@@ -87,19 +97,22 @@ public final class HealthCheckState {
         return true;
     }
 
-    /** Somebody else found the endpoint unhealthy. One failed check is now enough to agree. */
+    /**
+     * Records that another load balancer found the endpoint unhealthy. One failed check is then enough to make it
+     * unhealthy here too.
+     */
     public void doubt(HealthCheckSpec spec) {
         if (healthy) {
             contradictions = Math.max(contradictions, spec.down() - 1);
         }
     }
 
-    /** Time until the first regular check. Anywhere in the interval, so that many endpoints are not all checked at once. */
+    /** Returns a random delay within the check interval, so that endpoints are not all checked at once. */
     public long firstDelayNanos(HealthCheckSpec spec) {
         return (long) (random.nextDouble() * spec.interval().toNanos());
     }
 
-    /** @param own whether this load balancer is the one to check the endpoint at each interval */
+    /** @param own whether this load balancer is responsible for the endpoint's regular checks */
     public long nextDelayNanos(HealthCheckSpec spec, boolean own) {
         long nanos = spec.interval().toNanos();
         if (contradictions > 0 || undecided || starting > 0) {

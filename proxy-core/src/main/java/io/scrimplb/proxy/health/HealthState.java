@@ -20,9 +20,10 @@ public final class HealthState {
     /**
      * What the current spec says about the endpoint.
      *
-     * @param suspected whether the cluster suspects that the member has failed
+     * @param suspected whether the cluster suspects that the endpoint's member has failed
      * @param stopped whether the endpoint is only a placeholder for a stopped application
-     * @param waiting whether its version is kept from serving, which does not affect its standing
+     * @param waiting whether the endpoint's version is on standby while another version serves; this does not count as
+     *     a health problem
      * @param ready false for a child load balancer that has no running endpoint
      */
     public record Configured(
@@ -49,10 +50,10 @@ public final class HealthState {
     }
 
     /**
-     * Why an endpoint is unhealthy.
+     * Describes why an endpoint is unhealthy.
      *
-     * @param reason what its last check found, such as {@code GET /healthz answered 500}
-     * @param since when it became unhealthy
+     * @param reason the result of the latest check, such as {@code GET /healthz answered 500}
+     * @param since when the endpoint became unhealthy
      */
     public record FailedCheck(String reason, Instant since) {}
 
@@ -98,7 +99,7 @@ public final class HealthState {
             case UNHEALTHY -> !isReady() || failedCheck().isPresent();
             case UNCHECKED -> check.dueNanos() != null && !isHeld();
             case WAITING -> configured.waiting();
-            // Requests cause ejections, which EjectionState tracks.
+            // Ejections result from failed requests. They are tracked by EjectionState, not by this class.
             case EJECTED -> false;
         };
     }
@@ -130,7 +131,10 @@ public final class HealthState {
                 : afterHold(new HealthState(configured, next, check, holdsAbandoned, facts, now), now);
     }
 
-    /** Forgets the checks when a hold begins or ends, because a member releases an application only after it has seen it work. */
+    /**
+     * Discards the health check results when the member suspends or resumes traffic to the endpoint. The endpoint need
+     * not pass a new check first, because a member resumes traffic only after it has seen the application work.
+     */
     private HealthState afterHold(HealthState next, Instant now) {
         return next.isHeld() == isHeld() ? next : next.with(Check.PASSED, now);
     }
@@ -154,13 +158,16 @@ public final class HealthState {
 
     private HealthState with(Check next, Instant now) {
         HealthState result = new HealthState(configured, reported, next, holdsAbandoned, facts, now);
-        // There may be 100,000 endpoints, so those that are fit share one instance.
+        // Share one instance among all endpoints without problems, to save memory. There may be 100,000 of them.
         return result.facts.isEmpty() && next.lateNanos() == null && !holdsAbandoned ? INITIAL : result;
     }
 
     // ---- Results
 
-    /** Returns the standing that the endpoint has while it is not ejected. */
+    /**
+     * Returns how suitable the endpoint is for new requests, not taking into account whether it has been ejected after
+     * failed requests.
+     */
     Standing standing() {
         return standing;
     }
@@ -185,7 +192,15 @@ public final class HealthState {
         return has(EndpointFact.LEAVING) ? Liveness.LEAVING : Liveness.RUNNING;
     }
 
-    /** A check may be queued behind a long request to a single worker. A member does not report why its own check fails. */
+    /**
+     * Returns whether an unhealthy endpoint may just be busy, for example because its only worker is handling a long
+     * request. That is assumed in two cases:
+     * <ul>
+     * <li>This proxy's checks have only recently begun to time out.
+     * <li>Only the check run by the endpoint's member is failing. The member does not report the cause, so it could be
+     * a timeout.
+     * </ul>
+     */
     private boolean mayBeBusy(long nowNanos) {
         Long lateNanos = check.lateNanos();
         return configured.ready()

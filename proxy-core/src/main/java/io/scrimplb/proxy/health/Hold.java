@@ -1,16 +1,19 @@
 package io.scrimplb.proxy.health;
 
 /**
- * Whether the member of an endpoint keeps requests away from it, because it has stopped the application on purpose or is about to. A held
- * endpoint gets no requests and no health checks, and has not failed.
+ * Indicates whether a member has suspended traffic to an endpoint. A member does so when it deliberately stops the
+ * application, or just before. A held endpoint receives no requests or health checks, and does not count as failed.
  */
 public enum Hold {
     NONE,
-    /** Requests wait if there is no other endpoint. The member releases it by itself, as after a restart. */
+    /**
+     * The application is temporarily stopped, for example for a restart, and its member will resume it without being
+     * asked. Requests wait if there is no other endpoint.
+     */
     PAUSED,
-    /** As {@link #PAUSED}, but the member starts the application only when it learns that requests wait. */
+    /** Like {@link #PAUSED}, but the member starts the application only when it is told that requests are waiting. */
     SLEEPING,
-    /** The member could not start the application, and does not try again for now. No request waits for it. */
+    /** The member failed to start the application and is not retrying for now. Requests do not wait. */
     START_FAILED;
 
     /** Whether requests may wait for the endpoint. */

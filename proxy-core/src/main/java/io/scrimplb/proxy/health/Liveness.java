@@ -1,17 +1,24 @@
 package io.scrimplb.proxy.health;
 
 /**
- * Whether the application at an endpoint is still running. Ending sessions or switching to another version needs stronger evidence than
- * sending a new request elsewhere, so an endpoint with a bad {@link Standing} may still count as running.
+ * Whether the application at an endpoint is still running. This state decides when to move sticky sessions or switch to
+ * another version. Those steps need stronger evidence than merely sending new requests elsewhere. An endpoint can
+ * therefore count as running even while new requests avoid it (see {@link Standing}).
  */
 public enum Liveness {
-    /** It keeps its sessions. This includes an application that is merely busy, asleep or responding with errors. */
+    /**
+     * The application is running and keeps its sticky sessions. This includes an application that is merely busy,
+     * asleep or responding with errors.
+     */
     RUNNING,
-    /** Its member is about to leave, which ends its sessions. The application may keep running while the member restarts. */
+    /**
+     * The endpoint's member is about to leave the cluster, so sticky sessions move to other endpoints. The application
+     * does not count as down, because it may keep running while the member restarts.
+     */
     LEAVING,
-    /** It is down as seen from this proxy. The cause may be the network in between. */
+    /** The application appears down to this proxy, but the cause may be the network in between. */
     DOWN,
-    /** It is down, and its own machine or an operator has confirmed that. */
+    /** The application is down, as confirmed by its own machine or by an operator. */
     STOPPED;
 
     public boolean isDown() {

@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /** How one attempt at an endpoint ended. */
 public enum Outcome {
-    /** The endpoint sent a response, or served a connection until one side closed it. The status tells the rest. */
+    /** The endpoint sent a response with any status, or served a connection until either side closed it. */
     ANSWERED,
-    /** It refused the connection, or something on the way said that it cannot be reached. */
+    /** The connection was refused, or the network reported the endpoint as unreachable. */
     REFUSED,
     /** Connecting took too long. */
     CONNECT_TIMEOUT,
@@ -15,14 +15,17 @@ public enum Outcome {
     HANDSHAKE_FAILED,
     /** The connection ended before the response did. */
     RESET,
-    /** No response in time. */
+    /** The response timed out. */
     TIMEOUT,
     /** The response was not valid. */
     BAD_RESPONSE,
-    /** Says nothing about the endpoint: the client went away, another attempt was quicker, or the fault was on this side. */
+    /**
+     * The attempt was inconclusive, because the client disconnected, another attempt won the race, or a local error
+     * occurred.
+     */
     ABANDONED;
 
-    /** The outcome of an attempt whose request ended in this way; null for a complete response. */
+    /** Maps a request's error cause to an outcome. A null cause means a complete response. */
     public static Outcome of(@Nullable ErrorCause cause) {
         if (cause == null) {
             return ANSWERED;

@@ -3,33 +3,33 @@ package io.scrimplb.proxy.health;
 import java.util.List;
 
 /**
- * Decides which endpoints to put aside because of their answers. An endpoint must be much worse than the others: what all of them do is
- * the fault of a request, of the application or of its database, and would not get better without the endpoint.
+ * Decides which endpoints to eject for error responses. An endpoint must be much worse than the others. Errors on all
+ * endpoints point to the request, the application or its database, and ejection would not help.
  */
 public final class OutlierDetector {
-    /** Least part of its answers that are bad. */
+    /** Minimum error rate of an outlier. */
     static final double LEAST_SHARE = 0.5;
 
-    /** How much smaller this part must be at the other endpoints. */
+    /** Minimum ratio of an outlier's error rate to that of the other endpoints. */
     static final int TIMES_WORSE = 4;
 
-    /** Answers of the other endpoints that are enough for a comparison. */
+    /** Minimum number of responses from other endpoints needed for a comparison. */
     static final int LEAST_OTHERS = 5;
 
     private OutlierDetector() {}
 
     /**
-     * An endpoint's answers.
+     * An endpoint's response statistics.
      *
-     * @param bad those of the kind in question
-     * @param responses all since it was added
+     * @param bad its recent errors
+     * @param responses its total number of responses
      */
     public record Sample(ErrorWindow bad, long responses) {}
 
     /**
-     * Whether an endpoint is much worse than the others.
+     * Returns whether an endpoint's error rate is much higher than that of the others.
      *
-     * @param others those that are in use
+     * @param others the other endpoints that are in use
      */
     public static boolean isOutlier(Sample one, List<Sample> others, long nowNanos) {
         long responses = 0;
@@ -43,12 +43,15 @@ public final class OutlierDetector {
     }
 
     /**
-     * Whether one more endpoint may be put aside because of its answers. Endpoints that are out of use for other reasons don't count, so
-     * that the last one in use stays.
+     * Returns whether one more endpoint may be ejected for bad or missing responses without exceeding the maximum
+     * percentage.
      *
-     * @param one the endpoint
-     * @param all the endpoints of the upstream, this one included
-     * @param maxPercent largest part that may be aside, 0 to 100
+     * <p>The percentage is based only on endpoints that are usable or were ejected for their responses. If others, such
+     * as stopped endpoints, were counted too, the last usable endpoint could be ejected.
+     *
+     * @param one the candidate
+     * @param all all endpoints of the upstream, including the candidate
+     * @param maxPercent the maximum percentage that may be ejected, from 0 to 100
      */
     public static boolean mayEject(EndpointHealth one, List<EndpointHealth> all, int maxPercent) {
         long aside =

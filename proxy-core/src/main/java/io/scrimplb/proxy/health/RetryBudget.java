@@ -3,17 +3,17 @@ package io.scrimplb.proxy.health;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits how many requests of an application are sent again, so that retries don't bury an application that is overloaded. As in Finagle
- * and Linkerd: a fifth of the requests, and a few more for quiet applications. Connects that failed don't count, because the application
- * got nothing. Thread-safe, without locks; when a window ends, a few more retries may pass.
+ * Limits an application's retries so that they don't worsen an overload. As in Finagle and Linkerd, the budget is a
+ * fifth of the requests plus a fixed allowance for quiet applications. Connection failures don't count, because the
+ * application received nothing. Thread-safe and lock-free; a few extra retries may be allowed when a window ends.
  */
 public final class RetryBudget {
     static final long WINDOW_NANOS = 10_000_000_000L;
 
-    /** Retries in a window that are always allowed: 5 a second. */
+    /** Number of retries per window that are always allowed, equal to 5 per second. */
     static final int FLOOR = 50;
 
-    /** One retry for so many requests. */
+    /** Number of requests that earn one retry. */
     static final int REQUESTS_PER_RETRY = 5;
 
     private final AtomicInteger used = new AtomicInteger();
@@ -34,7 +34,7 @@ public final class RetryBudget {
             requestsBefore = requests;
             used.set(0);
         }
-        // The number sinks when an endpoint leaves.
+        // The difference can be negative, because the total request count drops when an endpoint is removed.
         long allowed = FLOOR + Math.max(0, requests - requestsBefore) / REQUESTS_PER_RETRY;
         if (used.incrementAndGet() <= allowed) {
             return true;

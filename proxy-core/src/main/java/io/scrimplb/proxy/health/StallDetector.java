@@ -3,30 +3,38 @@ package io.scrimplb.proxy.health;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Whether an endpoint lets requests wait and answers nothing else meanwhile. Event loops report long waits and every response. Until it
- * answers, new requests pass it over where they can, and after a moment it is asked in the background whether it still works.
+ * Detects that an endpoint is stalled, meaning that requests are waiting and no responses are arriving. Event loops
+ * report long waits and every response. New requests avoid a stalled endpoint where possible, and after a short delay
+ * it is probed in the background.
  *
- * <p>An endpoint with a slow request and no others looks the same. It answers the question and is then trusted for a while, longer each
- * time. A single worker answers the question after its request.
+ * <p>A healthy endpoint also looks stalled if its only request is slow, but it answers the probe. (A single-worker
+ * server answers once the slow request is done.) After a successful probe, stall detection is suspended for a period
+ * that grows each time.
  *
- * <p>Thread-safe, without locks. Times are {@link System#nanoTime()}.
+ * <p>Thread-safe and lock-free. Times are {@link System#nanoTime()} values.
  */
 public final class StallDetector {
-    /** Shortest wait that counts. Pauses for garbage collection are mostly shorter. */
+    /** Minimum wait that counts as a stall. Most garbage collection pauses are shorter. */
     static final long LEAST_WAIT_NANOS = 100_000_000L;
 
-    /** A wait counts if it is this many times as long as the endpoint's usual response time. */
+    /** A stall must also last this many times the endpoint's typical response time. */
     static final int USUAL_FACTOR = 4;
 
-    /** How long an endpoint is trusted after its first answer to the question. */
+    /**
+     * If an endpoint seems stalled but answers a probe, stall detection is suspended for a while. This is the length of
+     * the first suspension.
+     */
     static final long FIRST_TRUST_NANOS = 1_000_000_000L;
 
     static final long MAX_TRUST_NANOS = 60_000_000_000L;
 
-    /** Since when nothing has come from the endpoint; 0 if it answers. */
+    /** When the stall was detected, or 0 if the endpoint is responding. */
     private volatile long sinceNanos;
 
-    /** Whether somebody looks after it. So a busy worker has one question in its queue at most. */
+    /**
+     * Whether a background task is already probing this stalled endpoint. Only one task may do so, so that probes do
+     * not pile up at a busy endpoint.
+     */
     private final AtomicBoolean watched = new AtomicBoolean();
 
     private volatile boolean broken;
@@ -34,22 +42,22 @@ public final class StallDetector {
     private volatile long trustNanos;
     private volatile long trustedUntilNanos;
 
-    /** Whether nothing has come from the endpoint while requests waited for it. */
+    /** Returns whether requests have been waiting without any response arriving from the endpoint. */
     public boolean isStalled() {
         return sinceNanos != 0;
     }
 
-    /** Whether nothing has come from the endpoint since a time before {@code nanos}. */
+    /** Returns whether the current stall began at or before {@code nanos}. */
     public boolean isStalledSince(long nanos) {
         long since = sinceNanos;
         return since != 0 && since - nanos <= 0;
     }
 
     /**
-     * A request has been waiting for a response.
+     * Records how long a request has been waiting for its response.
      *
-     * @param usualNanos the endpoint's usual response time; 0 if not known
-     * @return whether the caller has to watch the endpoint, until {@link #endWatch}
+     * @param usualNanos the endpoint's typical response time, or 0 if unknown
+     * @return whether the caller must now watch the endpoint until {@link #endWatch}
      */
     public boolean waiting(long waitedNanos, long usualNanos, long nowNanos) {
 
@@ -61,13 +69,13 @@ public final class StallDetector {
         return beginWatch();
     }
 
-    /** A response has come. */
+    /** Records a response, which ends any stall. */
     public void answered() {
         broken = false;
         sinceNanos = 0;
     }
 
-    /** The endpoint has answered the question, so its requests are just slow. */
+    /** Records a successful probe, which shows that the endpoint's requests are merely slow. */
     public void works(long nowNanos) {
         trustNanos = Math.min(MAX_TRUST_NANOS, Math.max(FIRST_TRUST_NANOS, 2 * trustNanos));
         trustedUntilNanos = nowNanos + trustNanos;
@@ -75,9 +83,9 @@ public final class StallDetector {
     }
 
     /**
-     * A connection has ended before its response.
+     * Records that a connection closed before its response.
      *
-     * @return as {@link #waiting}
+     * @return see {@link #waiting}
      */
     public boolean reset(long nowNanos) {
         if (!isTrusted(nowNanos)) {
@@ -94,7 +102,10 @@ public final class StallDetector {
         return broken;
     }
 
-    /** Ends the watch, unless the endpoint is stalled. Returns whether the caller is done with it. */
+    /**
+     * Returns true if the background task that probes this endpoint can stop, and records that it has stopped. Returns
+     * false if the endpoint is still stalled and the task must continue.
+     */
     public boolean endWatch() {
         watched.set(false);
         return !beginWatch();
@@ -112,7 +123,7 @@ public final class StallDetector {
         sinceNanos = notZero(nowNanos);
     }
 
-    /** 0 has another meaning. */
+    /** Avoids the timestamp 0, which means "not stalled". */
     private static long notZero(long nanos) {
         return nanos == 0 ? 1 : nanos;
     }

@@ -2,15 +2,21 @@ package io.scrimplb.proxy.health;
 
 /** How suitable an endpoint is for a new request, from worst to best. Balancers choose among the endpoints with the best standing. */
 public enum Standing {
-    /** It must not be chosen even if there is no other endpoint, for example because it is out of service or held. */
+    /**
+     * The endpoint must not be chosen even if there is no other, for example because it is out of service, paused or
+     * asleep.
+     */
     EXCLUDED,
-    /** It is ejected because it accepts no connections. */
+    /** The endpoint has been ejected because it accepts no connections. */
     UNREACHABLE,
-    /** It fails its health checks, but accepts connections as far as is known. */
+    /** The endpoint is failing its health checks, but is believed to accept connections. */
     UNHEALTHY,
-    /** It is waiting for the result of its first health check. */
+    /** The endpoint is waiting for the result of its first health check. */
     UNCHECKED,
-    /** It fails no health check, but its member is suspected or leaving, or it is ejected for bad responses or a full backlog. */
+    /**
+     * The endpoint is not failing a health check, but there is another reason to avoid it. Its member may be leaving or
+     * suspected of having failed, or the endpoint may have been ejected for bad responses or a full listen backlog.
+     */
     DOUBTED,
     FIT;
 

@@ -1,6 +1,6 @@
 /**
- * What attempts and checks teach about endpoints. Free of I/O; the time comes from the caller. Start with {@link
- * io.scrimplb.proxy.health.EndpointHealth}.
+ * Tracks endpoint health based on request outcomes and health checks. This package does no I/O, and callers supply the
+ * time. Start with {@link io.scrimplb.proxy.health.EndpointHealth}.
  */
 @NullMarked
 package io.scrimplb.proxy.health;

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /** The content codings that a client accepts (RFC 9110, 12.5.3). Immutable. */
 public final class AcceptEncoding {
 
-    /** Entries that are read. */
+    /** Maximum number of list entries that are parsed. */
     private static final int MAX_ENTRIES = 32;
 
     private static final Pattern WEIGHT = Pattern.compile("q=(0(\\.[0-9]*)?|1(\\.0*)?)");
@@ -26,16 +26,17 @@ public final class AcceptEncoding {
         }
     }
 
-    /** A weight that cannot be read refuses the coding. */
+    /** Parses a q-value. An invalid value is treated as 0, which rejects the coding. */
     private static double parseWeight(String parameter) {
         String text = parameter.strip();
         return WEIGHT.matcher(text).matches() ? Double.parseDouble(text.substring(2)) : 0;
     }
 
     /**
-     * How much the client likes a coding, up to 1. It is 0 if the client refuses the coding, or prefers none at all.
+     * Returns the client's preference for a coding, from 0 to 1. The result is 0 if the client rejects the coding or
+     * prefers no compression.
      *
-     * @param coding in lower case
+     * @param coding the coding in lower case
      */
     public double weight(String coding) {
         double any = weights.getOrDefault("*", 0.0);
@@ -43,7 +44,7 @@ public final class AcceptEncoding {
         return weight >= weights.getOrDefault("identity", any) ? weight : 0;
     }
 
-    /** Whether the client names a coding itself, and not only by {@code *}. */
+    /** Returns whether the client lists a coding explicitly rather than through {@code *}. */
     public boolean names(String coding) {
         return weights.containsKey(coding);
     }

@@ -1,6 +1,9 @@
 package io.scrimplb.proxy.http;
 
-/** Character classes and comparisons for HTTP/1.x heads (RFC 9110, 5.5 and 5.6.2; RFC 9112, 3). Words to compare are in lower case. */
+/**
+ * Character classes and comparisons for HTTP/1.x heads (RFC 9110, 5.5 and 5.6.2; RFC 9112, 3). String arguments must be
+ * in lower case.
+ */
 public final class Ascii {
     private static final byte TOKEN = 1;
     private static final byte TARGET = 2;
@@ -14,17 +17,20 @@ public final class Ascii {
         return (CLASSES[b & 0xff] & TOKEN) != 0;
     }
 
-    /** Visible ASCII except {@code #}, since a request has no fragment. Other bytes have to be percent-encoded. */
+    /**
+     * Returns whether a byte may appear unencoded in a request target. This allows visible ASCII except {@code #},
+     * since a request has no fragment.
+     */
     public static boolean isTarget(byte b) {
         return (CLASSES[b & 0xff] & TARGET) != 0;
     }
 
-    /** Visible bytes, space, tab and bytes over 127. */
+    /** Returns whether a byte may appear in a header value: visible ASCII, space, tab, or a byte above 127. */
     public static boolean isValue(byte b) {
         return (CLASSES[b & 0xff] & VALUE) != 0;
     }
 
-    /** Characters of host names: letters, digits and {@code - . _ ~}. */
+    /** Returns whether a byte may appear in a host name: a letter, a digit or one of {@code - . _ ~}. */
     public static boolean isHost(byte b) {
         return (CLASSES[b & 0xff] & HOST) != 0;
     }
@@ -42,12 +48,12 @@ public final class Ascii {
         return b >= '0' && b <= '9';
     }
 
-    /** Ignores case. */
+    /** Returns whether a byte range equals a word, ignoring case. */
     public static boolean equals(byte[] b, int start, int end, String word) {
         return end - start == word.length() && HeaderField.is(b, start, word);
     }
 
-    /** Ignores case. */
+    /** Returns whether a byte range starts with a word, ignoring case. */
     public static boolean startsWith(byte[] b, int start, int end, String word) {
         return end - start >= word.length() && HeaderField.is(b, start, word);
     }
@@ -69,7 +75,7 @@ public final class Ascii {
         return count(b, start, end, token, false) > 0;
     }
 
-    /** How often a comma-separated list contains a token, with or without parameters. Ignores case. */
+    /** Counts the occurrences of a token in a comma-separated list, ignoring case and parameters. */
     public static int countInList(byte[] b, int start, int end, String token) {
         return count(b, start, end, token, true);
     }
@@ -102,7 +108,7 @@ public final class Ascii {
         return count;
     }
 
-    /** Ignores case. */
+    /** Returns whether a byte range contains a word, ignoring case. */
     public static boolean contains(byte[] b, int start, int end, String word) {
         for (int i = start; i <= end - word.length(); i++) {
             if (HeaderField.is(b, i, word)) {

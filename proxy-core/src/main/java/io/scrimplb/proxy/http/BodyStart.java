@@ -6,8 +6,8 @@ import io.netty.buffer.ByteBuf;
  * Classifies a request body by whether a server could mistake it for a request.
  *
  * <p>If the application does not read the body, simple HTTP/1.1 servers such as Python's {@code http.server} parse it
- * as the next request on the connection (RFC 9112, 9.3). That request would have passed no filter. Such servers close
- * the connection unless the body begins with a method, so only its first bytes matter.
+ * as the next request on the connection (RFC 9112, 9.3). A client could use this to smuggle a request past the proxy's
+ * filters. The attack works only if the body starts like an HTTP method, so only the first bytes are inspected.
  */
 public enum BodyStart {
     /** The first bytes have not arrived yet. */
@@ -16,7 +16,7 @@ public enum BodyStart {
     /** There is no body, or it cannot be a request. That includes chunked bodies, which begin with a number. */
     HARMLESS,
 
-    /** It begins with a word in capital letters, or too little has arrived to rule that out. */
+    /** The body starts with an upper-case word, or too little has arrived to rule that out. */
     LIKE_A_REQUEST;
 
     /** Number of bytes to inspect. This is enough for any method name, even after a few empty lines. */
@@ -44,7 +44,10 @@ public enum BodyStart {
         return at == end || isBlank(in.getUnsignedByte(at)) ? LIKE_A_REQUEST : HARMLESS;
     }
 
-    /** Python also splits a request line at the white space of ISO 8859-1. */
+    /**
+     * Returns whether a character is whitespace. This includes the non-ASCII whitespace of ISO 8859-1, at which Python
+     * also splits a request line.
+     */
     private static boolean isBlank(int c) {
         return Character.isWhitespace(c) || c == 0x85 || c == 0xa0;
     }

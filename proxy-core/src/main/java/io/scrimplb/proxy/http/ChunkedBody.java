@@ -10,23 +10,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads and writes chunked bodies (RFC 9112, 7.1).
  *
- * <p>While reading, it selects the bytes to forward: all of them in the common case, without a copy. It always drops chunk extensions,
- * and drops trailer fields unless they are wanted and allowed.
+ * <p>When reading, this class decides which bytes to forward. Usually all bytes are forwarded, and nothing is copied.
+ * Chunk extensions are always dropped. Trailer fields are forwarded only if the caller asks for them and they are
+ * allowed.
  */
 public final class ChunkedBody {
-    /** Hex digits of a chunk size: 60 bits. */
+    /** Maximum number of hex digits in a chunk size, which allows 60 bits. */
     private static final int MAX_SIZE_DIGITS = 15;
 
-    /** Bytes of extensions on one chunk. */
+    /** Maximum size of one chunk's extensions. */
     private static final int MAX_EXTENSION_BYTES = 256;
 
     /**
-     * How many more bytes of extensions than of data a body may have. Without a limit, a client could send 256 bytes for each byte of
-     * data, past every limit on the data (CVE-2023-39326; Go has the same fix).
+     * A body may contain at most this many more bytes of chunk extensions than of data. Without this limit, a client
+     * could bypass the body size limits by sending 256 extension bytes per data byte (CVE-2023-39326; Go uses the same
+     * fix).
      */
     private static final int MAX_EXTENSION_EXCESS_BYTES = 16 * 1024;
 
-    /** Longest size line with both line ends, for the sizes that a buffer can have. */
+    /** Upper bound on the framing bytes of a written chunk: the size and two line endings. */
     private static final int OVERHEAD = 14;
 
     private static final int CRLF = 0x0d0a;
@@ -68,23 +70,25 @@ public final class ChunkedBody {
     private @Nullable ByteArrayOutputStream trailers;
     private byte[] allowedTrailers = TrailerFields.NONE;
 
-    // The bytes of the current buffer to forward: a slice, or a copy if they are not contiguous.
+    // These fields track which bytes of the current buffer are forwarded. Contiguous bytes are forwarded as a slice;
+    // otherwise they are copied.
     private int runStart;
     private int runEnd;
     private @Nullable ByteBuf copy;
 
-    /** Bytes of heap for the trailer. Its buffer doubles when it grows. */
+    /** Returns the heap used by the trailers. Their buffer counts twice because it grows by doubling. */
     int trailerBytes() {
         ByteArrayOutputStream begun = trailers;
         return allowedTrailers.length + (begun == null ? 0 : 2 * begun.size());
     }
 
     /**
-     * Prepares for a body.
+     * Prepares to read a new body.
      *
-     * @param keepFraming whether to forward the chunks; if not, only the data
-     * @param passTrailers whether to forward allowed trailer fields: in the last chunk, or without framing by {@link #trailers()}
-     * @param blanksAllowed whether to ignore blanks after a size, with which some applications pad it
+     * @param keepFraming true to forward the chunk framing, false to forward only the data
+     * @param passTrailers whether to forward permitted trailer fields, either in the last chunk or, without framing,
+     *     through {@link #trailers()}
+     * @param blanksAllowed whether to ignore whitespace after a chunk size, which some applications add as padding
      */
     public void begin(boolean keepFraming, boolean passTrailers, boolean blanksAllowed) {
         blanks = blanksAllowed;
@@ -114,7 +118,10 @@ public final class ChunkedBody {
         return received;
     }
 
-    /** Allowed trailer lines of a complete body; empty if they were part of the last chunk. */
+    /**
+     * Returns the permitted trailer lines once the body is complete. The result is empty if they were already forwarded
+     * with the last chunk.
+     */
     public byte[] trailers() {
         return allowedTrailers;
     }
@@ -284,7 +291,8 @@ public final class ChunkedBody {
             trailers = section;
         }
         if (b == '\n' && state != State.TRAILER_LF) {
-            // Refuse it now. The end of the section may never come.
+            // Reject a bare LF right away. A sender that omits the CR may never send the empty CRLF line that ends the
+            // trailers.
             throw BAD_TRAILER_LINE;
         }
         if (section.size() == TrailerFields.MAX_BYTES) {
@@ -323,7 +331,10 @@ public final class ChunkedBody {
         copyOut(in, allocator).writeBytes(in, from, count);
     }
 
-    /** Starts to copy, because the bytes to forward are no longer contiguous. */
+    /**
+     * Returns the output buffer, creating it from the bytes selected so far if necessary. It is needed once the bytes
+     * to forward have gaps and can no longer be a slice of the input.
+     */
     private ByteBuf copyOut(ByteBuf in, ByteBufAllocator allocator) {
         ByteBuf created = copy;
         if (created == null) {
@@ -336,7 +347,7 @@ public final class ChunkedBody {
         return created;
     }
 
-    /** Writes a chunk with all readable bytes of {@code data}, which must have some, and consumes them. */
+    /** Consumes all readable bytes of {@code data}, which must not be empty, and returns them as a chunk. */
     public static ByteBuf chunk(ByteBuf data, ByteBufAllocator allocator) {
         int count = data.readableBytes();
         ByteBuf chunk = allocator.directBuffer(count + OVERHEAD);

@@ -41,17 +41,20 @@ public final class Cookies {
         }
     }
 
-    /** Whether the present {@code name=value} begins with a text. */
+    /** Returns whether the current {@code name=value} pair starts with a prefix. */
     public boolean startsWith(String text) {
         return text.length() <= end - start && line.startsWith(text, start);
     }
 
-    /** The present {@code name=value} without a text that it {@linkplain #startsWith begins with}. */
+    /**
+     * Returns the current {@code name=value} pair without the given prefix. The pair must {@linkplain #startsWith start
+     * with} that prefix.
+     */
     public String after(String text) {
         return line.substring(start + text.length(), end);
     }
 
-    /** Appends the present {@code name=value}. */
+    /** Appends the current {@code name=value} pair. */
     public void appendTo(StringBuilder text) {
         text.append(line, start, end);
     }

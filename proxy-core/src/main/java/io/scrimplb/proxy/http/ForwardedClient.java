@@ -9,12 +9,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the client of a request that came through trusted proxies. */
 public final class ForwardedClient {
-    /** 0.0.0.0, for a client whose address cannot be read. It must not get the rights of the proxy that it came through. */
+    /**
+     * The client address to use if the forwarded address cannot be parsed. Falling back to the trusted proxy's own
+     * address would give the client that proxy's privileges.
+     */
     private static final InetAddress UNKNOWN = NetUtil.createInetAddressFromIpAddressString("0.0.0.0");
 
     /**
-     * Cloudflare gives this address to requests from the Workers of other customers. It lies in Cloudflare's own networks, but it is a
-     * client: anybody can run a Worker, and write the entries before it.
+     * The address that Cloudflare puts in {@code X-Forwarded-For} for requests from other customers' Workers. Although
+     * it is inside Cloudflare's networks, it must be treated as a client and not as a trusted proxy. Anyone can run a
+     * Worker and forge the addresses that precede this one in the header.
      */
     private static final InetAddress CLOUDFLARE_WORKER =
             NetUtil.createInetAddressFromIpAddressString("2a06:98c0:3600::103");
@@ -25,12 +29,13 @@ public final class ForwardedClient {
     private ForwardedClient() {}
 
     /**
-     * The last address in {@code X-Forwarded-For} that is not a trusted proxy. Anybody could have written the addresses before it.
-     * {@code X-Real-IP} counts only without that header, because many proxies pass on what their clients write there.
+     * Returns the last address in {@code X-Forwarded-For} that is not a trusted proxy. Earlier addresses may be forged.
+     * {@code X-Real-IP} is used only if there is no {@code X-Forwarded-For}, because many proxies pass on a client's
+     * {@code X-Real-IP} unchecked.
      *
-     * @param trusted networks whose headers count
-     * @param peer sender of the request, which is the result if it is not trusted or sends neither header
-     * @return 0.0.0.0 if the entry that names the client is not an address
+     * @param trusted the networks whose headers are trusted
+     * @param peer the direct sender, which is returned if it is untrusted or sends neither header
+     * @return the client address, or 0.0.0.0 if the client's entry is not a valid address
      */
     public static InetAddress of(RequestHead head, TrustedNetworks trusted, InetAddress peer) {
         if (!trusted.contains(peer)) {
@@ -43,7 +48,7 @@ public final class ForwardedClient {
         return client == null ? peer : client;
     }
 
-    /** Null without a line of this kind. */
+    /** Finds the client address in the headers of the given kind. Returns null if there are no such headers. */
     private static @Nullable InetAddress named(HeaderLines lines, int kind, TrustedNetworks trusted) {
         byte[] b = lines.bytes;
         InetAddress client = null;
@@ -75,7 +80,7 @@ public final class ForwardedClient {
         return client;
     }
 
-    /** An address, which may have quotes and a port. */
+    /** Parses an address that may be quoted and may have a port. Returns null if it is invalid. */
     private static @Nullable InetAddress entry(byte[] b, int start, int end) {
         int quotes = end - start > 2 && b[start] == '"' && b[end - 1] == '"' ? 1 : 0;
         int from = start + quotes;
@@ -85,7 +90,10 @@ public final class ForwardedClient {
         return whole == null && port > from && number(b, port, to, MAX_PORT) >= 0 ? address(b, from, port - 1) : whole;
     }
 
-    /** An IPv6 address may have brackets and a zone. A mapped one becomes IPv4. */
+    /**
+     * Parses an IP address. An IPv6 address may have brackets and a zone, and an IPv4-mapped address is converted to
+     * IPv4.
+     */
     private static @Nullable InetAddress address(byte[] b, int start, int end) {
         if (afterLast(':', b, start, end) == start) {
             return ipv4(b, start, end);
@@ -124,7 +132,7 @@ public final class ForwardedClient {
         }
     }
 
-    /** A decimal number, or -1. Refuses leading zeros, which mean octal to some programs. */
+    /** Parses a decimal number, or returns -1. Leading zeros are rejected because some programs read them as octal. */
     private static int number(byte[] b, int start, int end, int max) {
         if (end <= start || (b[start] == '0' && end - start > 1)) {
             return -1;
@@ -139,7 +147,7 @@ public final class ForwardedClient {
         return value;
     }
 
-    /** The index after the last occurrence of a character; {@code start} without one. */
+    /** Returns the index after the last occurrence of a character, or {@code start} if it does not occur. */
     private static int afterLast(char wanted, byte[] b, int start, int end) {
         int at = end;
         while (at > start && b[at - 1] != wanted) {
@@ -149,8 +157,8 @@ public final class ForwardedClient {
     }
 
     /**
-     * Whether the proxy in front received the request by https. Only for a trusted peer. If the header lists several values,
-     * the first is the client's.
+     * Returns whether {@code X-Forwarded-Proto} says that the client used HTTPS. Call this only for a trusted peer. If
+     * the header lists several values, the first is the client's.
      */
     public static boolean cameByHttps(RequestHead head) {
         for (int i = 0; i < head.lines.count; i++) {

@@ -5,14 +5,14 @@ import io.netty.channel.Channel;
 import io.scrimplb.proxy.transport.SendBuffer;
 import java.util.Arrays;
 
-/** Growing buffer for an outgoing head and the start of the body. Used again for the next; not thread-safe. */
+/** A reusable, growable buffer for an outgoing head and the start of its body. Not thread-safe. */
 public final class HeadBuffer {
     private static final byte[] CRLF = {'\r', '\n'};
 
     /** Size to which {@link #clear} shrinks the buffer. Heads are seldom longer. */
     private static final int KEPT_BYTES = 4 * 1024;
 
-    /** Room after a long piece, so that the lines that the proxy adds to a head do not make it grow again. */
+    /** Extra capacity reserved when growing, so that the headers added by the proxy do not force another resize. */
     private static final int ROOM_BYTES = 512;
 
     private byte[] bytes = new byte[1024];
@@ -76,7 +76,7 @@ public final class HeadBuffer {
         sending.put(to, bytes, from, end - from);
     }
 
-    /** The array with the bytes, of which only the first {@link #length()} count. Don't change it. */
+    /** Returns the backing array, of which the first {@link #length()} bytes are valid. It must not be modified. */
     public byte[] array() {
         return bytes;
     }

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 
-/** A change to one header field of a message that passes the proxy: sets, adds or removes it. Immutable. */
+/** An immutable instruction to set, add or remove one header of a forwarded message. */
 public final class HeaderEdit {
     private final String name;
     private final boolean replaces;
@@ -19,20 +19,20 @@ public final class HeaderEdit {
     }
 
     /**
-     * Replaces all lines of a field by one.
+     * Returns an edit that replaces all values of a header with one value.
      *
-     * @throws IllegalArgumentException if the name or the value is not valid, or the proxy writes the field itself
+     * @throws IllegalArgumentException if the name or value is invalid, or the header is managed by the proxy
      */
     public static HeaderEdit set(String name, String value) {
         return new HeaderEdit(name, true, line(name, value));
     }
 
-    /** Adds a line to those that there are. See {@link #set}. */
+    /** Returns an edit that adds a value and keeps any existing values. See {@link #set} for restrictions. */
     public static HeaderEdit add(String name, String value) {
         return new HeaderEdit(name, false, line(name, value));
     }
 
-    /** Removes all lines of a field. See {@link #set}. */
+    /** Returns an edit that removes all values of a header. See {@link #set} for restrictions. */
     public static HeaderEdit remove(String name) {
         checkName(name);
         return new HeaderEdit(name, true, new byte[0]);
@@ -62,7 +62,7 @@ public final class HeaderEdit {
         }
     }
 
-    /** The {@link HeaderField} of a name. */
+    /** Returns the {@link HeaderField} kind of a header name. */
     public static int kind(String name) {
         byte[] bytes = name.getBytes(StandardCharsets.ISO_8859_1);
         return HeaderField.kind(bytes, 0, bytes.length);
@@ -73,7 +73,7 @@ public final class HeaderEdit {
         return name;
     }
 
-    /** Whether it removes the message's own lines with this name. */
+    /** Returns whether this edit removes existing headers with the given name. */
     boolean replaces(byte[] b, int nameStart, int nameEnd, boolean anySpelling) {
         return replaces
                 && (anySpelling
@@ -81,12 +81,12 @@ public final class HeaderEdit {
                         : Ascii.equals(b, nameStart, nameEnd, name));
     }
 
-    /** Whether it has no effect if {@code later} is applied after it. */
+    /** Returns whether applying {@code later} afterwards cancels this edit. */
     boolean isUndoneBy(HeaderEdit later) {
         return later.replaces && later.name.equals(name);
     }
 
-    /** Makes the change in a list. */
+    /** Applies this edit to a list of headers. */
     void applyTo(List<HttpHeader> headers) {
         if (replaces) {
             headers.removeIf(header -> header.is(name));

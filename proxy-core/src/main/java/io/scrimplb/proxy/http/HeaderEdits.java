@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Changes to the header of one message, in the order in which they were asked for. Used again for the next message; not thread-safe. */
+/** An ordered list of header edits for one message. Instances are reused and are not thread-safe. */
 public final class HeaderEdits {
     private static final HeaderEdit[] NONE = {};
 
@@ -21,17 +21,23 @@ public final class HeaderEdits {
         this.anySpelling = anySpelling;
     }
 
-    /** For a request. To set or remove a field also removes its {@linkplain HeaderField#isSpellingOf other spellings}. */
+    /**
+     * Creates an edit list for requests, in which setting or removing a header also removes its {@linkplain
+     * HeaderField#isSpellingOf alternative spellings}.
+     */
     public static HeaderEdits ofRequest() {
         return new HeaderEdits(true);
     }
 
-    /** For a response. Clients tell spellings apart. */
+    /**
+     * Creates an edit list for responses. Editing a header such as {@code X-Foo} does not affect a similar name such as
+     * {@code X_Foo}, because clients treat the two as different headers.
+     */
     public static HeaderEdits ofResponse() {
         return new HeaderEdits(false);
     }
 
-    /** Adds a change. It also applies to the lines that earlier ones add. */
+    /** Adds an edit, which also applies to headers added by earlier edits. */
     public void put(HeaderEdit edit) {
         if (setsReservedCookie(edit.line(), 0, edit.nameLength(), edit.line().length)) {
             return;
@@ -51,7 +57,7 @@ public final class HeaderEdits {
 
     public void clear() {
         if (count > 0) {
-            // A line with placeholders can be long.
+            // Release the edits, because a value with expanded placeholders can be large.
             Arrays.fill(edits, null);
         }
         count = 0;
@@ -70,7 +76,10 @@ public final class HeaderEdits {
                 || (identity != null && identity.forbids(IdentityHeaders.Sender.CLIENT, b, nameStart, nameEnd));
     }
 
-    /** Keeps the application and later changes from setting cookies whose names begin with one of these. See {@link #dropReserved}. */
+    /**
+     * Prevents the application and later edits from setting cookies whose names start with one of the given prefixes.
+     * See {@link #dropReserved}.
+     */
     public void reserveCookies(List<String> beginnings) {
         reservedCookies = beginnings;
     }
@@ -84,7 +93,10 @@ public final class HeaderEdits {
         }
     }
 
-    /** A browser sends a cookie without a name back as its value alone, so an equals sign in front hides nothing. */
+    /**
+     * Returns whether a header sets a cookie whose name is reserved for the proxy. Leading equals signs are skipped,
+     * because a browser stores {@code =name=value} as a nameless cookie and sends it back as {@code name=value}.
+     */
     private boolean setsReservedCookie(byte[] b, int nameStart, int nameEnd, int end) {
         if (reservedCookies.isEmpty() || end <= nameEnd || !Ascii.equals(b, nameStart, nameEnd, "set-cookie")) {
             return false;
@@ -105,7 +117,7 @@ public final class HeaderEdits {
         return edits[index];
     }
 
-    /** Whether a line of the message, named by these bytes, is left out. */
+    /** Returns whether the edits remove the header whose name is in the given byte range. */
     public boolean drops(byte[] b, int nameStart, int nameEnd) {
         for (int i = 0; i < count; i++) {
             if (edits[i].replaces(b, nameStart, nameEnd, anySpelling)) {
@@ -125,9 +137,9 @@ public final class HeaderEdits {
     }
 
     /**
-     * Returns headers with the changes.
+     * Returns a copy of the headers with the edits applied.
      *
-     * @param fixed whether a field must stay as it is, by its name in lower case
+     * @param fixed tests, by lower-case name, whether a header must not be changed
      */
     public List<HttpHeader> applyTo(List<HttpHeader> headers, Predicate<String> fixed) {
         List<HttpHeader> edited = new ArrayList<>(headers);

@@ -3,11 +3,14 @@ package io.scrimplb.proxy.http;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** The header fields that a proxy treats specially. A kind is a number, so that a parsed head fits into arrays of numbers. */
+/**
+ * Classifies the headers that the proxy treats specially. Kinds are integers so that a parsed head can be stored in
+ * primitive arrays.
+ */
 public final class HeaderField {
     private static final String NTLM = "ntlm";
 
-    /** Negotiate, and Nego2 in newer versions of IIS. */
+    /** Prefix of the Negotiate scheme, and of Nego2 in newer versions of IIS. */
     private static final String NEGOTIATE = "nego";
 
     /** Any other field. It is forwarded unchanged. */
@@ -37,8 +40,9 @@ public final class HeaderField {
     public static final int USER_AGENT = 17;
 
     /**
-     * A field of this list with another character instead of a hyphen, such as {@code X_Real.IP}. Never forwarded, because CGI, WSGI and
-     * PHP turn both spellings into {@code HTTP_X_REAL_IP}.
+     * A header that imitates one of the specially treated headers by using another character in place of a hyphen, such
+     * as {@code X_Real.IP} for {@code X-Real-IP}. It is never forwarded, because CGI, WSGI and PHP turn both spellings
+     * into {@code HTTP_X_REAL_IP}.
      */
     public static final int LOOK_ALIKE = 18;
 
@@ -59,9 +63,12 @@ public final class HeaderField {
 
     private static final String FORWARDED_FAMILY = "x-forwarded-";
 
-    /** @param guarded whether other spellings of the name are a {@link #LOOK_ALIKE} */
+    /** @param guarded whether alternative spellings of the name are classified as {@link #LOOK_ALIKE} */
     private record Name(String text, byte[] bytes, int kind, boolean guarded) {
-        /** Faster than {@link HeaderField#is}, above all without the JVM's optimizing compiler. */
+        /**
+         * Matches this name, ignoring case. This is faster than {@link HeaderField#is}, especially without the JVM's
+         * optimizing compiler.
+         */
         boolean isAt(byte[] b, int offset) {
             for (int i = 0; i < bytes.length; i++) {
                 byte c = b[offset + i];
@@ -73,7 +80,7 @@ public final class HeaderField {
         }
     }
 
-    /** The names by their length. */
+    /** The known header names, indexed by length. */
     private static final Name[][] NAMES = new Name[26][0];
 
     static {
@@ -89,7 +96,8 @@ public final class HeaderField {
         plain(AUTHENTICATE, "www-authenticate", "proxy-authenticate");
         plain(STRICT_TRANSPORT_SECURITY, "strict-transport-security");
         plain(OTHER_FORWARDING, "forwarded");
-        // CGI would turn "proxy" into the variable HTTP_PROXY (httpoxy, CVE-2016-5385).
+        // Never forward a "Proxy" header. CGI would turn it into the variable HTTP_PROXY, which redirects the
+        // application's outgoing requests (httpoxy, CVE-2016-5385).
         plain(HOP_BY_HOP, "keep-alive", "proxy-connection", "http2-settings", "proxy");
         guarded(HOP_BY_HOP, "proxy-authorization");
         guarded(CONTENT_LENGTH, "content-length");
@@ -149,7 +157,7 @@ public final class HeaderField {
 
     /** The kind of a field name. Ignores case. */
     public static int kind(byte[] b, int offset, int length) {
-        // Every known name begins with a letter, which rules out most of them at once.
+        // Every known name starts with a letter, so comparing the first byte rules out most candidates.
         int first = length == 0 ? 0 : b[offset] | 0x20;
         if (length < NAMES.length) {
             for (Name name : NAMES[length]) {
@@ -164,14 +172,17 @@ public final class HeaderField {
                 }
             }
         }
-        // X-Forwarded-Scheme, -Ssl and so on.
+        // Match any other X-Forwarded-* header, such as X-Forwarded-Scheme.
         if (first == 'x' && length > FORWARDED_FAMILY.length() && isAlike(b, offset, FORWARDED_FAMILY)) {
             return is(b, offset, FORWARDED_FAMILY) ? OTHER_FORWARDING : LOOK_ALIKE;
         }
         return OTHER;
     }
 
-    /** Whether to keep a field that is named in {@code Connection}, so that clients cannot remove it. */
+    /**
+     * Returns whether a header is kept even if {@code Connection} lists it. Listed headers are normally removed, which
+     * a client could abuse to strip a header such as {@code X-Forwarded-For}.
+     */
     public static boolean protectedFromConnection(int kind) {
         return switch (kind) {
             case HOST,
@@ -195,7 +206,7 @@ public final class HeaderField {
         return kind == X_REAL_IP || kind == CLIENT_ADDRESS;
     }
 
-    /** Whether fields of this kind tell about a proxy's client, so that only those of a trusted peer count. */
+    /** Returns whether headers of this kind describe a proxy's client, and so are accepted only from trusted peers. */
     public static boolean isForwarding(int kind) {
         return switch (kind) {
             case X_FORWARDED_FOR, X_FORWARDED_PROTO, X_FORWARDED_HOST, X_FORWARDED_PORT, OTHER_FORWARDING -> true;
@@ -212,7 +223,7 @@ public final class HeaderField {
         };
     }
 
-    /** Whether the next bytes are a word, which must be in lower case. Ignores case. */
+    /** Returns whether the bytes at {@code offset} match a lower-case word, ignoring case. */
     public static boolean is(byte[] b, int offset, String word) {
         for (int i = 0; i < word.length(); i++) {
             if (Ascii.lower(b[offset + i]) != word.charAt(i)) {
@@ -223,10 +234,10 @@ public final class HeaderField {
     }
 
     /**
-     * Whether CGI, WSGI or PHP may take a field name for another. They ignore case, and turn what is not a letter or digit into an
-     * underscore.
+     * Returns whether CGI, WSGI or PHP could treat a header name as equal to {@code name}. They ignore case and convert
+     * non-alphanumeric characters to underscores.
      *
-     * @param name in lower case
+     * @param name the name in lower case
      */
     public static boolean isSpellingOf(byte[] b, int start, int end, String name) {
         return end - start == name.length() && isAlike(b, start, name);
@@ -247,22 +258,23 @@ public final class HeaderField {
     }
 
     /**
-     * Whether an {@code Authorization} header logs the connection in. After a login by NTLM or Negotiate (RFC 4559), the application treats
-     * every request on the same connection as the same user's.
+     * Returns whether an {@code Authorization} value uses connection-based authentication. After an NTLM or Negotiate
+     * login (RFC 4559), the application attributes every request on the connection to the same user.
      */
     static boolean logsConnectionIn(byte[] b, int start, int end) {
         return Ascii.startsWith(b, start, end, NTLM) || Ascii.startsWith(b, start, end, NEGOTIATE);
     }
 
     /**
-     * Whether a {@code WWW-Authenticate} header offers such a scheme. It may list several, so this searches the whole value. A false
-     * match only costs a connection.
+     * Returns whether a {@code WWW-Authenticate} value offers NTLM or Negotiate. The whole value is searched because it
+     * may list several schemes. A false positive is harmless, since it only keeps one endpoint connection from being
+     * shared between clients.
      */
     static boolean offersConnectionLogin(byte[] b, int start, int end) {
         return Ascii.contains(b, start, end, NTLM) || Ascii.contains(b, start, end, NEGOTIATE);
     }
 
-    /** Whether header lines of a kind are forwarded as they are, whatever the host and body of the request. */
+    /** Returns whether headers of this kind are forwarded unchanged, regardless of the request's host and body. */
     public static boolean isForwarded(int kind, boolean trusted) {
         return switch (kind) {
             case OTHER, ACCEPT, USER_AGENT, AUTHORIZATION, AUTHENTICATE -> true;

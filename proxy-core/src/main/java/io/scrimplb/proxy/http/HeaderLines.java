@@ -8,8 +8,8 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses and checks header lines in one pass (RFC 9112, 5). The result refers to positions in the byte array of the head. Used again
- * for each head; not thread-safe.
+ * Parses and validates header lines in one pass (RFC 9112, 5). The results are offsets into the head's byte array.
+ * Instances are reused and are not thread-safe.
  */
 public final class HeaderLines {
     /** Value of {@link #contentLength} if the head has none. */
@@ -20,7 +20,7 @@ public final class HeaderLines {
 
     public byte[] bytes = new byte[0];
 
-    /** Number of lines, and so of valid elements in the arrays. */
+    /** Number of parsed lines, which is the number of valid elements in each array. */
     public int count;
 
     public int[] nameStart = new int[32];
@@ -28,7 +28,7 @@ public final class HeaderLines {
     public int[] valueStart = new int[32];
     public int[] valueEnd = new int[32];
 
-    /** What each line is, see {@link HeaderField}. */
+    /** The {@link HeaderField} kind of each line. */
     public int[] kind = new int[32];
 
     public long contentLength;
@@ -52,10 +52,10 @@ public final class HeaderLines {
     }
 
     /**
-     * Parses lines from {@code start} up to and including the empty line.
+     * Parses header lines from {@code start} up to and including the empty line.
      *
-     * @param end index after the empty line
-     * @return null if they are valid, else the fault as a constant text
+     * @param end the index after the empty line
+     * @return null if the lines are valid, otherwise a constant error message
      */
     @Nullable
     public String parse(byte[] head, int start, int end, int maxCount) {
@@ -155,7 +155,10 @@ public final class HeaderLines {
         return null;
     }
 
-    /** Accepts only digits, at most 63 bits, and only the same value if the line is repeated (RFC 9112, 6.3). */
+    /**
+     * Parses {@code Content-Length}. It must consist of digits, fit in 63 bits, and agree with any duplicate header
+     * (RFC 9112, 6.3).
+     */
     private @Nullable String length(int from, int to) {
         if (to == from || to - from > 19) {
             return "Content-Length is not a number";
@@ -178,12 +181,12 @@ public final class HeaderLines {
     }
 
     private void connection(int from, int to) {
-        // Most lines have only one of these two values.
+        // Fast path: most Connection headers are exactly "keep-alive" or "close".
         if (Ascii.equals(bytes, from, to, "keep-alive")) {
             keepAlive = true;
         } else if (Ascii.equals(bytes, from, to, "close")) {
             close = true;
-            // Also drops a field with the name "Close", as it would be for a list.
+            // Every token in Connection names a header to drop, so a header named "Close" must be dropped too.
             namesFields = true;
         } else {
             close |= Ascii.listHas(bytes, from, to, "close");
@@ -226,7 +229,7 @@ public final class HeaderLines {
 
     /** Index after the CRLF of a line. */
     public int lineEnd(int line) {
-        // There may be blanks after the value.
+        // Scan for the line feed, because whitespace may follow the value.
         int at = valueEnd[line];
         while (bytes[at] != '\n') {
             at++;
@@ -234,7 +237,7 @@ public final class HeaderLines {
         return at + 1;
     }
 
-    /** Copies the lines whose indexes are wanted. */
+    /** Returns copies of the headers whose indexes match the predicate. */
     public List<HttpHeader> toList(IntPredicate wanted) {
         List<HttpHeader> headers = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {

@@ -22,7 +22,7 @@ public final class HostSyntax {
         return b[from] == '[' ? literalEnd(b, from, to) : nameEnd(b, from, to);
     }
 
-    /** Whether the text after a host is empty or a colon and a port. The port may be missing. */
+    /** Returns whether the text after a host is valid. It may be empty, a lone colon, or a colon followed by a port. */
     public static boolean isPort(byte[] b, int from, int to) {
         if (from == to) {
             return true;
@@ -40,12 +40,15 @@ public final class HostSyntax {
         return port <= MAX_PORT;
     }
 
-    /** The port of a URI without one (RFC 9110, 4.2). */
+    /** Returns the default port of a scheme (RFC 9110, 4.2). */
     public static int defaultPort(boolean https) {
         return https ? 443 : 80;
     }
 
-    /** Whether both name the same host and port. Ignores case, and uses the default port where none is given. */
+    /**
+     * Returns whether two authorities have the same host and port. Case is ignored, and a missing port means {@code
+     * defaultPort}.
+     */
     public static boolean agree(byte[] b, int from, int to, int otherFrom, int otherTo, int defaultPort) {
         int end = hostEnd(b, from, to);
         int otherEnd = hostEnd(b, otherFrom, otherTo);
@@ -86,7 +89,7 @@ public final class HostSyntax {
         return close < to && isIpv6(b, from + 1, close) ? close + 1 : -1;
     }
 
-    /** The text form of RFC 4291, 2.2. */
+    /** Returns whether the bytes are a valid IPv6 address (RFC 4291, 2.2). */
     private static boolean isIpv6(byte[] b, int from, int to) {
         int groups = 0;
         boolean gap = false;

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One header line of a request or response.
+ * One header of a request or response.
  *
- * @param name a token (RFC 9110, 5.6.2), in any case
- * @param value one character for each byte (Latin-1), without control characters but tabs; may be empty
+ * @param name a token (RFC 9110, 5.6.2), in upper or lower case
+ * @param value a Latin-1 string with no control characters except tabs; may be empty
  */
 public record HttpHeader(String name, String value) {
     private static final char MAX_LATIN_1 = 0xff;
@@ -31,7 +31,7 @@ public record HttpHeader(String name, String value) {
         }
     }
 
-    /** The value of the first line with this name, whatever its case. */
+    /** Returns the value of the first header with the given name, ignoring case. */
     public static Optional<String> first(List<HttpHeader> headers, String name) {
         for (HttpHeader header : headers) {
             if (header.is(name)) {
@@ -41,7 +41,7 @@ public record HttpHeader(String name, String value) {
         return Optional.empty();
     }
 
-    /** Whether it has this name, whatever its case. */
+    /** Returns whether this header has the given name, ignoring case. */
     public boolean is(String otherName) {
         return name.equalsIgnoreCase(otherName);
     }

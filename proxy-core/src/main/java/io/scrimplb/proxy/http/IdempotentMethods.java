@@ -3,11 +3,11 @@ package io.scrimplb.proxy.http;
 import java.util.Arrays;
 
 /**
- * The methods that may be repeated (RFC 9110, 9.2.2): all that IANA's registry of HTTP methods lists as safe or idempotent, including
- * those of WebDAV.
+ * The HTTP methods that are safe to retry (RFC 9110, 9.2.2). These are all methods that the IANA registry lists as safe
+ * or idempotent, including WebDAV methods.
  */
 final class IdempotentMethods {
-    /** By length. In each length, the common ones come first. */
+    /** The methods indexed by length, with the most common first in each group. */
     private static final String[][] BY_LENGTH = byLength(
             "GET",
             "PUT",
@@ -47,7 +47,7 @@ final class IdempotentMethods {
 
     private IdempotentMethods() {}
 
-    /** Whether the first {@code length} bytes are the name of one. */
+    /** Returns whether the first {@code length} bytes are the name of an idempotent method. */
     static boolean has(byte[] b, int length) {
         if (length >= BY_LENGTH.length) {
             return false;

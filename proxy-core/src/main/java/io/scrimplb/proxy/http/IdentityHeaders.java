@@ -8,21 +8,23 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The request headers that applications believe without proof: those that name the user, and those that replace the path of the request.
- * A client must never supply them, whichever application it asks, because several routes may lead to the same program. Immutable.
+ * Request headers that identify the user or override the request path, and that applications trust without
+ * verification. Headers that can be verified, such as {@code Authorization} or a signed token, do not belong here.
+ * Immutable.
  *
- * <p>Headers that carry their own proof, such as {@code Authorization} or a signed token, do not belong here.
+ * <p>These headers are stripped from every client request. That includes routes without a login, because such a route
+ * may lead to the same program as a protected route.
  */
 public final class IdentityHeaders {
-    /** Who has sent a request. */
+    /** The kind of peer that sent a request. */
     public enum Sender {
-        /** May send none of the headers. */
+        /** An ordinary client, which may not send any identity header. */
         CLIENT,
 
         /**
-         * A parent in a tree of load balancers. It may send the well-known headers, because it has already removed them
-         * from the client's request. It may not send the headers that were configured only on this load balancer,
-         * because it does not know them and would pass on a client's values.
+         * A parent load balancer. It may send the well-known identity headers, because it has already stripped any that
+         * came from the client. It may not send identity headers that are configured only here, because it would have
+         * let a client's values through.
          */
         PARENT,
 
@@ -85,8 +87,9 @@ public final class IdentityHeaders {
             "X-Ssl-Client-Verify");
 
     /**
-     * Headers that override the request path. Some frameworks route by them, so an open path could lead to a protected
-     * one (CVE-2018-14773). The first is the proxy's own header for file servers and for children in a tree.
+     * Headers that override the request path. Some frameworks route by these headers, so a request for a public path
+     * could reach a protected page (CVE-2018-14773). The first entry is the header that the proxy itself sends to file
+     * servers and child load balancers.
      */
     private static final List<String> PATH = List.of(
             LocalContent.FILE_HEADER,
@@ -100,7 +103,7 @@ public final class IdentityHeaders {
             "X-Forwarded-Path",
             "X-Replaced-Path",
             "X-Envoy-Original-Path",
-            // Gunicorn and the middleware of many frameworks take these for the first part of the path.
+            // Gunicorn and many frameworks' middleware treat these headers as a path prefix.
             "X-Forwarded-Prefix",
             "SCRIPT_NAME",
             "X-Script-Name");
@@ -111,7 +114,7 @@ public final class IdentityHeaders {
     /** @param text in lower case */
     private record Name(String text, boolean wellKnown) {}
 
-    /** The names by their length. */
+    /** The header names, indexed by length. */
     private final Name[][] names;
 
     /** @param additional names of further identity headers */

@@ -1,6 +1,9 @@
 package io.scrimplb.proxy.http;
 
-/** The framing of a body is invalid, or the body is too large. Without a stack trace, because clients can cause it at any rate. */
+/**
+ * Thrown when a body is too large or its framing is invalid. It has no stack trace, because clients can trigger it
+ * arbitrarily often.
+ */
 public final class MalformedBodyException extends Exception {
     public static final MalformedBodyException TOO_LARGE = new MalformedBodyException("the body is too large");
 
@@ -10,7 +13,7 @@ public final class MalformedBodyException extends Exception {
         super(message, null, false, false);
     }
 
-    /** What the client gets if it sent the body. */
+    /** Returns the error reply for a client that sent the invalid body. */
     public LocalReply reply() {
         return this == TOO_LARGE ? LocalReply.BODY_TOO_LARGE : LocalReply.badRequest(String.valueOf(getMessage()));
     }

@@ -5,8 +5,8 @@ import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the end of a message's body (RFC 9112, 6.3; RFC 9113, 8.1), and converts the body for the receiver: to plain data or to
- * chunks. Used again for the next message; not thread-safe.
+ * Finds the end of a message body (RFC 9112, 6.3; RFC 9113, 8.1) and converts it to raw data or chunks for the
+ * receiver. Instances are reused and are not thread-safe.
  */
 public final class MessageBody {
     private enum Kind {
@@ -16,7 +16,7 @@ public final class MessageBody {
         UNTIL_END
     }
 
-    /** Created for the first chunked body. HTTP/2 has none. */
+    /** Created lazily for the first chunked body. HTTP/2 never needs it. */
     private @Nullable ChunkedBody chunks;
 
     private Kind kind = Kind.NONE;
@@ -28,7 +28,7 @@ public final class MessageBody {
     private boolean ended;
     private byte[] trailers = TrailerFields.NONE;
 
-    /** Bytes of heap for trailers, also for that of an earlier message. */
+    /** Returns the heap used by trailers, including any retained from a previous message. */
     public int trailerBytes() {
         ChunkedBody decoder = chunks;
         return trailers.length + (decoder == null ? 0 : decoder.trailerBytes());
@@ -61,9 +61,9 @@ public final class MessageBody {
     }
 
     /**
-     * Prepares for a body that lasts until its connection or stream ends. Call {@link #end} then.
+     * Prepares for a body that lasts until its connection or stream ends. When that happens, call {@link #end}.
      *
-     * @param inChunks whether to put it into chunks
+     * @param inChunks whether to forward the body with chunked encoding
      * @param passTrailers whether to forward trailer fields
      */
     public void untilEnd(boolean inChunks, boolean passTrailers) {
@@ -76,14 +76,15 @@ public final class MessageBody {
     }
 
     /**
-     * Prepares for the body of a response, and for returning its content without chunk marks.
+     * Prepares to read a response body and return its content without chunk framing.
      *
-     * @param isHead whether it answers a HEAD request
+     * @param isHead whether the response is to a HEAD request
      */
     public void contentOf(ResponseHead head, boolean isHead) {
         HeaderLines lines = head.lines;
         if (head.bodiless(isHead) || head.endsStream) {
-            // A gRPC call that fails immediately has its status in a head that ends the stream, and nowhere else.
+            // No body follows. For example, a gRPC call that fails immediately sends only a head, which carries the
+            // status and ends the stream.
             none();
         } else if (lines.chunked) {
             chunked(false, true, true);
@@ -95,9 +96,10 @@ public final class MessageBody {
     }
 
     /**
-     * Keeps the fields that were set or removed in the header out of the trailer. Call it after preparing for the body.
+     * Filters the trailers to match the header edits. If an edit sets or removes a header, a trailer with the same name
+     * is dropped. Call this after preparing for the body.
      *
-     * @param ofHeader must not change until the body ends; null for none
+     * @param ofHeader the header edits, or null; must not change until the body ends
      */
     public void editTrailers(@Nullable HeaderEdits ofHeader) {
         edits = ofHeader;
@@ -106,17 +108,20 @@ public final class MessageBody {
         }
     }
 
-    /** What {@link #editTrailers} leaves of allowed trailer lines. */
+    /** Returns the trailer lines without the fields removed by {@link #editTrailers}. */
     public byte[] edited(byte[] lines) {
         return TrailerFields.without(lines, edits);
     }
 
-    /** Bytes that are still to come, if the body has a length; else 0. */
+    /** Returns the number of bytes still expected, or 0 if the body has no declared length. */
     public long remaining() {
         return kind == Kind.LENGTH ? remaining : 0;
     }
 
-    /** So many of the {@link #remaining} bytes were forwarded without being read. */
+    /**
+     * Reduces the number of bytes still expected. Call this when bytes were forwarded without being read. See {@link
+     * #remaining}.
+     */
     public void skip(int bytes) {
         remaining -= bytes;
     }
@@ -130,7 +135,9 @@ public final class MessageBody {
         };
     }
 
-    /** Whether the body lasts until its connection or stream ends, which has not happened yet. */
+    /**
+     * Returns whether the body is delimited by the end of its connection or stream, and that end has not been reached.
+     */
     public boolean awaitsEnd() {
         return kind == Kind.UNTIL_END && !ended;
     }
@@ -141,10 +148,10 @@ public final class MessageBody {
     }
 
     /**
-     * Ends a body that {@link #awaitsEnd}.
+     * Finishes the body because its connection or stream has ended. Call this only if {@link #awaitsEnd} returns true.
      *
-     * @param lines allowed trailer lines, each with its CRLF; may be empty
-     * @return bytes to forward, which the caller releases; null if there are none
+     * @param lines the allowed trailer lines, each with its CRLF; may be empty
+     * @return the bytes to forward, or null if there are none. The caller must release them
      */
     public @Nullable ByteBuf end(byte[] lines, ByteBufAllocator allocator) {
         ended = true;
@@ -156,7 +163,9 @@ public final class MessageBody {
         return null;
     }
 
-    /** Bytes of data that the body has at least: its length if that is known, else what has arrived so far. */
+    /**
+     * Returns a lower bound on the body size: the declared length if there is one, otherwise the bytes received so far.
+     */
     public long minimumSize() {
         return switch (kind) {
             case NONE -> 0;
@@ -165,7 +174,7 @@ public final class MessageBody {
         };
     }
 
-    /** Trailer lines of a complete body that is forwarded as data; else empty. */
+    /** Returns the trailer lines of a completed body that is forwarded without framing, otherwise an empty array. */
     public byte[] trailers() {
         return kind == Kind.CHUNKED ? chunks().trailers() : trailers;
     }

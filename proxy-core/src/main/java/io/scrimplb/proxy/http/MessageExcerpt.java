@@ -8,10 +8,10 @@ public final class MessageExcerpt {
     /** Longest excerpt: enough to find the line in the application's source. */
     private static final int MAX_BYTES = 80;
 
-    /** Bytes of a body to show before the invalid one. */
+    /** Number of body bytes shown before the invalid byte. */
     private static final int BYTES_BEFORE = 16;
 
-    /** Longest sentence with a quotation. */
+    /** Maximum length of a sanitized text. */
     private static final int MAX_TEXT_CHARS = 400;
 
     private MessageExcerpt() {}
@@ -40,7 +40,10 @@ public final class MessageExcerpt {
         return shown.toString();
     }
 
-    /** A sentence that may quote a message, for logs and terminals: one line of visible ASCII, which is cut if it is long. */
+    /**
+     * Sanitizes text that may quote a message, for use in logs and terminals. The result is one line of printable
+     * ASCII, truncated if necessary.
+     */
     public static String ofText(String text) {
         boolean clean = text.length() <= MAX_TEXT_CHARS && text.chars().allMatch(c -> c >= ' ' && c < 0x7f);
         return clean

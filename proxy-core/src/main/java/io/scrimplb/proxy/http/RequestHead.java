@@ -19,7 +19,7 @@ public final class RequestHead {
         "POST", "PUT", "PATCH", "QUERY", "PROPFIND", "PROPPATCH", "REPORT", "SEARCH", "LOCK"
     };
 
-    // Results of requestLine() other than an index.
+    // Error codes that requestLine() returns instead of an index.
     private static final int WRONG_VERSION = -2;
     private static final int MALFORMED = -3;
 
@@ -60,7 +60,7 @@ public final class RequestHead {
     /** Whether the target contains the host, which then replaces the Host header. */
     public boolean absoluteTarget;
 
-    /** Whether the request logs its connection in; see {@link HeaderField#logsConnectionIn}. */
+    /** Whether the request uses connection-based authentication; see {@link HeaderField#logsConnectionIn}. */
     public boolean connectionLogin;
 
     public boolean expectsContinue;
@@ -80,7 +80,7 @@ public final class RequestHead {
     /** Whether the head was converted from HTTP/2 or HTTP/3. The body then ends with the stream. Set after {@link #parse}. */
     public boolean http2;
 
-    /** Whether it was HTTP/3, which only logs tell apart. */
+    /** Whether the request used HTTP/3. Only logging distinguishes it from HTTP/2. */
     public boolean http3;
 
     /** Whether the HTTP/2 stream ended with the head. Set after {@link #parse}. */
@@ -92,10 +92,10 @@ public final class RequestHead {
     private @Nullable RequestPath path;
 
     /**
-     * Parses a head.
+     * Parses a request head.
      *
-     * @param length length with the empty line
-     * @return null if it is valid, else the reply that refuses it
+     * @param length the length, including the final empty line
+     * @return null if the head is valid, otherwise the error reply
      */
     @Nullable
     public LocalReply parse(byte[] head, int length, LimitSpec limits) {
@@ -131,23 +131,23 @@ public final class RequestHead {
         endsStream = false;
     }
 
-    /** A copy of a valid head that stays as it is when the next one is parsed. */
+    /** Returns a copy of this valid head that is not overwritten when the next head is parsed. */
     public RequestHead copy() {
         RequestHead copy = new RequestHead();
         parseInto(copy, Arrays.copyOf(bytes, length), length);
-        // Normalising may have shortened the path.
+        // Copy the start positions, because normalising the path may have moved them.
         copy.targetStart = targetStart;
         copy.pathStart = pathStart;
         return copy;
     }
 
     /**
-     * Removes the identity headers that the sender must not supply, as if it had never sent them. The head must be valid. Call this before
-     * the path is changed, because the head is parsed again if a line was removed.
+     * Removes any identity headers that this sender is not allowed to supply. The head must be valid. Call this before
+     * changing the path, because removing a header causes the head to be parsed again.
      */
     public void removeIdentity(IdentityHeaders identity, IdentityHeaders.Sender sender) {
         int end = length;
-        // From the last line to the first, so that the positions of the remaining lines stay valid.
+        // Iterate backwards, so that removing a line does not move the lines that are still to be checked.
         for (int i = lines.count - 1; i >= 0; i--) {
             if (identity.forbids(sender, bytes, lines.nameStart[i], lines.nameEnd[i])) {
                 int next = lines.lineEnd(i);
@@ -239,7 +239,7 @@ public final class RequestHead {
                     if (to > from && !Ascii.equals(bytes, from, to, "100-continue")) {
                         return LocalReply.EXPECTATION_FAILED;
                     }
-                    // Ignored if it is empty or comes from an HTTP/1.0 client (RFC 9110, 10.1.1).
+                    // Ignore an Expect header that is empty or comes from an HTTP/1.0 client (RFC 9110, 10.1.1).
                     expectsContinue |= to > from && minorVersion == 1;
                 }
                 case HeaderField.TE -> wantsTrailers |= Ascii.listHas(bytes, from, to, "trailers");
@@ -260,8 +260,9 @@ public final class RequestHead {
     }
 
     /**
-     * Allows only a single protocol, and neither HTTP nor TLS. In a tunnel with those, a client could bypass the proxy's checks and reach
-     * other paths and hosts. Allows all methods, since Docker and Kubernetes use POST.
+     * Returns whether the requested protocol upgrade is allowed. The request must name a single protocol, which must
+     * not be HTTP or TLS. After an upgrade to either of those, the client could send requests for other paths and hosts
+     * without the proxy seeing them. Any method is allowed, since Docker and Kubernetes upgrade with POST.
      */
     private boolean mayUpgrade() {
         int from = lines.valueStart[upgradeLine];
@@ -318,8 +319,8 @@ public final class RequestHead {
         if (!host(from, at)) {
             return BAD_TARGET;
         }
-        // The target has priority (RFC 9112, 3.2.2). A different Host header is refused, because its only use is to
-        // deceive an application that reads Host.
+        // Reject the request if the host in its target differs from the Host header. The target takes priority (RFC
+        // 9112, 3.2.2), so a different header could only serve to deceive the application.
         int defaultPort = HostSyntax.defaultPort(skip == 8);
         if (statedTo > statedFrom && !HostSyntax.agree(bytes, from, at, statedFrom, statedTo, defaultPort)) {
             return HOST_DISAGREES;
@@ -347,7 +348,10 @@ public final class RequestHead {
         return path;
     }
 
-    /** False for the target {@code *} and for an absolute target that ends after its host. Both mean the whole server. */
+    /**
+     * Returns whether the request target has a path. It has none if it is {@code *}, or if it is a URL that ends after
+     * the host. Both forms refer to the whole server.
+     */
     public boolean hasPath() {
         return pathEnd > pathStart && bytes[pathStart] != '*';
     }
@@ -355,9 +359,12 @@ public final class RequestHead {
     /**
      * Replaces the path with its {@linkplain RequestPath#normalised normalised form}, which is then also forwarded.
      *
-     * <p>A signed S3 request keeps its repeated slashes and escapes, because they are part of the object name and are
-     * covered by the signature. Forging a signature gains nothing, since every reading of the path is still checked. A
-     * path that {@linkplain RequestPath#mayLoseSegments() may lose segments} is normalised in any case.
+     * <p>The path of a signed S3 request is left unchanged, because normalising would break the signature. This
+     * exception does not apply if an application {@linkplain RequestPath#mayLoseSegments() might drop segments} from
+     * the path.
+     *
+     * <p>Faking a signature gains an attacker nothing, because routes and filters still check every possible
+     * interpretation of the path.
      */
     public void normalisePath() {
         RequestPath sent = path();
@@ -365,7 +372,7 @@ public final class RequestHead {
         if (normal.text().equals(sent.text()) || (isSignedForS3() && !sent.mayLoseSegments())) {
             return;
         }
-        // The new path is shorter, and ends where the old one did, so that nothing else in the head moves.
+        // Write the shorter path so that it ends where the old one did. The rest of the head can then stay in place.
         byte[] text = normal.text().getBytes(StandardCharsets.ISO_8859_1);
         pathStart = pathEnd - text.length;
         System.arraycopy(text, 0, bytes, pathStart, text.length);
@@ -400,8 +407,9 @@ public final class RequestHead {
     }
 
     /**
-     * Whether the request has a body although its method normally has none, such as GET. Many applications do not read such a body, and
-     * take it for the next request unless the connection ends (RFC 9110, 9.3.1).
+     * Returns whether the request has a body even though its method, such as GET, normally has none. Many applications
+     * leave such a body unread. If the connection stays open, they then mistake the body for the next request (RFC
+     * 9110, 9.3.1).
      */
     public boolean hasUnusualBody() {
         if (lines.contentLength <= 0 && !unknownLength()) {
@@ -420,17 +428,17 @@ public final class RequestHead {
         return lines.chunked || (http2 && !endsStream && lines.contentLength == HeaderLines.NO_LENGTH);
     }
 
-    /** The version, as in the access log. */
+    /** Returns the HTTP version as shown in the access log. */
     public String protocol() {
         return http3 ? "HTTP/3.0" : http2 ? "HTTP/2.0" : minorVersion == 1 ? "HTTP/1.1" : "HTTP/1.0";
     }
 
-    /** Whether the client accepts another response on the connection. */
+    /** Returns whether the client wants to keep the connection open. */
     public boolean keepAlive() {
         return minorVersion == 1 ? !lines.close : lines.keepAlive && !lines.close;
     }
 
-    /** Whether the method may be repeated (RFC 9110, 9.2.2). */
+    /** Returns whether the method is safe to retry (RFC 9110, 9.2.2). */
     public boolean idempotent() {
         return IdempotentMethods.has(bytes, methodEnd);
     }
@@ -450,7 +458,7 @@ public final class RequestHead {
                 || (Ascii.contains(bytes, from, to, "json") && AcceptHeader.prefersJson(text(from, to)));
     }
 
-    /** The values of all lines with a name, which must be in lower case. */
+    /** Returns all values of the header with the given lower-case name. */
     public List<String> values(String name) {
         List<String> found = new ArrayList<>(1);
         for (int i = 0; i < lines.count; i++) {
@@ -461,7 +469,10 @@ public final class RequestHead {
         return found;
     }
 
-    /** The first value of a header, by its name in lower case; null, without any allocation, if there is none. */
+    /**
+     * Returns the first value of the header with the given lower-case name. If it is absent, returns null without
+     * allocating.
+     */
     public @Nullable String firstValue(String name) {
         for (int i = 0; i < lines.count; i++) {
             if (Ascii.equals(bytes, lines.nameStart[i], lines.nameEnd[i], name)) {

@@ -10,10 +10,10 @@ import java.util.random.RandomGenerator;
  * SplitMix64 (Steele, Lea, Flood, "Fast Splittable Pseudorandom Number Generators", OOPSLA 2014) with a random seed.
  */
 public final class RequestIds {
-    /** Characters of an id. */
+    /** Length of a generated ID, in characters. */
     public static final int LENGTH = 32;
 
-    /** Longest id of a client that is accepted, in characters. */
+    /** Maximum length of a client-supplied ID, in characters. */
     public static final int MAX_FOREIGN_LENGTH = 128;
 
     private static final long GOLDEN_GAMMA = 0x9e3779b97f4a7c15L;

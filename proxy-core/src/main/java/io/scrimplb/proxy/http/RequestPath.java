@@ -41,36 +41,41 @@ public final class RequestPath {
     /** The path {@code /}. It is also used for the request target {@code *} and for a target without a path. */
     public static final RequestPath ROOT = new RequestPath("/");
 
-    /** The reply if the readings of a path would select different routes or filters. */
+    /**
+     * The error reply for a path that would select different routes or filters depending on how an application
+     * interprets it.
+     */
     public static final LocalReply AMBIGUOUS = LocalReply.ambiguousPath(
             "the path is ambiguous; remove semicolons, backslashes and unnecessary percent-encoding from it");
 
     /**
-     * A path with more readings than this is treated as ambiguous. For comparison, a file name that contains every
-     * punctuation mark has about 30.
+     * Maximum number of possible interpretations ("readings") of a path. A path with more is rejected as ambiguous. For
+     * comparison, a file name that contains every punctuation mark has about 30.
      */
     private static final int MAX_READINGS = 64;
 
     /**
-     * Limits the work of one search for readings, so that a crafted path cannot occupy an event loop. A path that needs
-     * more is treated as ambiguous. Each pass over a {@linkplain #shorten shortened} reading adds its {@link #cost} to
-     * the work.
+     * Limits the work of finding all interpretations of one path, so that a crafted path cannot occupy an event loop.
+     * Work is measured as the total {@link #cost} of all scans. A path that needs more is rejected as ambiguous.
      */
     private static final int MAX_WORK = 32 * 1024;
 
     /**
-     * Number of passes that each reading is charged for shortening it, selecting its steps, finding its aliases and
-     * comparing it with rules. Each step that is applied to it is charged as one more pass.
+     * Number of scans charged to the work limit for each interpretation of a path. These cover shortening the
+     * interpretation, choosing which transformations apply, finding aliases and comparing with rules. Each
+     * transformation that is applied counts as one more scan.
      */
     private static final int PASSES_PER_READING = 3;
 
     /**
-     * Maximum length of a shortened path. A longer one, together with the readings derived from it, would exceed
-     * {@link #MAX_WORK}.
+     * Maximum length of a path after the parts that cannot affect any rule have been removed. Finding all
+     * interpretations of a longer path would exceed {@link #MAX_WORK}.
      */
     private static final int MAX_READING_BYTES = MAX_WORK / 16;
 
-    /** PHP frameworks also serve each of their pages below this script, so that {@code /index.php/admin} is {@code /admin}. */
+    /**
+     * The entry script of PHP frameworks. They serve the same page for {@code /index.php/admin} as for {@code /admin}.
+     */
     private static final String FRONT_CONTROLLER = "/index.php/";
 
     // Lookup tables, indexed by byte value, for the loops that scan a whole path.
@@ -85,35 +90,38 @@ public final class RequestPath {
     }
 
     /**
-     * Maximum length of the {@link #beginning}. A configured path that matches this many bytes is compared with every
-     * reading.
+     * Maximum length of the prefix that all interpretations of a path have in common (see {@link #beginning}). That
+     * prefix is used to rule out configured paths cheaply. A configured path that matches this many bytes is compared
+     * with every interpretation.
      */
     private static final int MAX_BEGINNING_BYTES = 256;
 
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     /**
-     * A transformation that some applications apply to a path, such as decoding it. The steps are in a class of their
-     * own so that they are not loaded until a path that is not {@linkplain #isPlain(byte[], int, int) plain} arrives.
+     * A transformation that some applications apply to a path, such as decoding it.
      *
-     * @param triggers the step can change a path only if the path contains one of these characters. A slash or a dot
-     *     counts only if it directly follows a slash
+     * <p>The list of transformations is kept in this class so that it is not loaded while all paths are {@linkplain
+     * #isPlain(byte[], int, int) simple}.
+     *
+     * @param triggers the characters that the transformation acts on; it is skipped if the path has none. A slash or
+     *     dot counts only directly after a slash
      * @param edit transforms the bytes of a path in place, and returns the new length
      */
     private record Step(String triggers, ToIntFunction<byte[]> edit) {
         private static final String BLANKS =
                 IntStream.rangeClosed(0, ' ').mapToObj(Character::toString).collect(Collectors.joining());
 
-        /** The steps that can change only a path that begins with two slashes. */
+        /** The transformations that apply only to a path that begins with two slashes. */
         static final List<Step> FOR_HOST = List.of(
-                // A URL parser takes the first segment for a host.
+                // A URL parser reads //a/b as the host a and the path /b.
                 new Step("/", RequestPath::removeHost),
-                // Windows takes //server/share for the root of a network share, and ends it with a slash.
+                // Windows treats //server/share as the root of a network share, and appends a slash.
                 new Step("/", RequestPath::completeShare));
 
         /**
-         * The steps for any path. A reading results from applying these steps and {@link #FOR_HOST} any number of
-         * times, in any order.
+         * The transformations that an application might apply to any path. The possible interpretations of a path are
+         * found by applying these and {@link #FOR_HOST} any number of times, in any order.
          */
         static final List<Step> GENERAL = List.of(
                 new Step("%", path -> decode(path, b -> true)),
@@ -121,12 +129,13 @@ public final class RequestPath {
                 new Step("%", path -> decode(path, b -> b != '/')),
                 new Step("/", RequestPath::mergeSlashes),
                 new Step(".", path -> removeDotSegments(path, false)),
-                // Servlet containers remove parameters, and some routers stop at the first one.
+                // Servlet containers remove path parameters such as ";v=1". Some routers ignore everything after the
+                // first semicolon.
                 new Step(";", RequestPath::removeParameters),
                 new Step(";", path -> indexOf(path, ';', 0)),
                 // Windows and parsers that follow the URL Standard treat a backslash as a slash.
                 new Step("\\", RequestPath::replaceBackslashes),
-                // A URL parser may find a query or a fragment in the path. A C string ends at a NUL.
+                // An application may cut the path off at "?" or "#" (URL parsers) or at a NUL (C strings).
                 new Step("?#\0", RequestPath::removeQuery),
                 // Windows and older versions of Spring ignore white space around a segment.
                 new Step(BLANKS, RequestPath::trimSegments),
@@ -146,10 +155,16 @@ public final class RequestPath {
     private @Nullable List<String> readings;
     private @Nullable List<Alias> aliases;
 
-    /** The number of leading bytes for which {@link #readings} and {@link #aliases} are complete. */
+    /**
+     * The number of leading bytes for which the cached {@link #readings} and {@link #aliases} are accurate. A
+     * comparison with a longer configured path needs a new search.
+     */
     private int knownReach;
 
-    /** The smallest reach for which the path has turned out to have too many readings. */
+    /**
+     * The smallest number of leading bytes for which this path turned out to have too many interpretations. The search
+     * is not repeated for this many bytes or more, because it would fail again.
+     */
     private int failedReach = Integer.MAX_VALUE;
 
     /**
@@ -172,8 +187,9 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether the path in {@code bytes} has no reading other than itself. Such a <em>plain</em> path contains
-     * no percent sign, semicolon or backslash, and no slash that is followed by a slash or a dot. Allocates nothing.
+     * Returns whether the path in {@code bytes} is <em>plain</em>, meaning that all applications interpret it in the
+     * same way. A plain path contains no percent sign, semicolon or backslash, and no slash that is followed by a slash
+     * or a dot. Allocates nothing.
      */
     public static boolean isPlain(byte[] bytes, int from, int to) {
         for (int i = from; i < to; i++) {
@@ -189,8 +205,8 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether the path in {@code bytes} may have {@linkplain #aliases aliases}, because a segment ends with a
-     * dot, names an NTFS stream, or is {@code index.php} followed by a slash. Allocates nothing.
+     * Returns whether the path in {@code bytes} may have {@linkplain #aliases aliases}. This is the case if a segment
+     * ends with a dot or names an NTFS stream, or if the path contains {@code /index.php/}. Allocates nothing.
      */
     public static boolean mayHaveAliases(byte[] bytes, int from, int to) {
         int size = FRONT_CONTROLLER.length();
@@ -260,8 +276,8 @@ public final class RequestPath {
     }
 
     /**
-     * Returns the reading that most applications use: the path is decoded once, and then repeated slashes and dot
-     * segments are removed.
+     * Returns the path as most applications interpret it: decoded once, and then with repeated slashes and dot segments
+     * removed.
      */
     public String decoded() {
         String known = decoded;
@@ -292,8 +308,8 @@ public final class RequestPath {
     }
 
     /**
-     * Returns a prefix that all readings and aliases of this path share. It may end inside a segment, and it may be
-     * empty.
+     * Returns a prefix that is the same in every interpretation and alias of this path. The prefix may end inside a
+     * segment, and may be empty.
      */
     public String beginning() {
         String known = beginning;
@@ -301,7 +317,8 @@ public final class RequestPath {
             int end = 0;
             int limit = mayLoseSegments() ? 0 : Math.min(text.length(), MAX_BEGINNING_BYTES);
             for (int i = 0; i < limit && isCertain(i); i++) {
-                // A dot or slash is certain to survive only if an ordinary character follows it.
+                // Do not end the prefix with a dot or slash, because an application may remove those unless an ordinary
+                // character follows.
                 end = text.charAt(i) == '.' || text.charAt(i) == '/' ? end : i + 1;
             }
             known = text.substring(0, end);
@@ -310,7 +327,10 @@ public final class RequestPath {
         return known;
     }
 
-    /** Returns whether no step or alias changes the path at this index, provided that none changes it earlier. */
+    /**
+     * Returns whether the character at this index is the same in every interpretation and alias of the path, assuming
+     * that all earlier characters are.
+     */
     private boolean isCertain(int index) {
         char c = text.charAt(index);
         if (c != '/') {
@@ -321,9 +341,11 @@ public final class RequestPath {
     }
 
     /**
-     * Returns how many leading bytes of each reading are needed to compare this path with configured prefixes or exact
-     * paths. This is the length of the longest configured path that starts with the {@link #beginning}, ignoring case.
-     * The result is 0 if there is none, because all readings then compare in the same way.
+     * Returns how many leading bytes of this path must be examined to match it against the configured paths. This is
+     * the length of the longest configured path whose match could depend on the interpretation, or 0 if there is none.
+     *
+     * <p>All interpretations start with the same text (see {@link #beginning}), so only configured paths that also
+     * start with it, ignoring case, are considered.
      */
     public int reach(List<String> configured) {
         int reach = 0;
@@ -337,12 +359,13 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether any reading of this path satisfies {@code test}. It also returns true if there are too many
-     * readings to check, so {@code test} must describe the case in which the request is refused.
+     * Returns whether any possible interpretation ("reading") of this path satisfies {@code test}. It also returns true
+     * if there are too many to check, so callers must treat true as a reason to refuse the request.
      *
-     * @param reach the {@link #reach} of the configured paths that {@code test} compares with. The readings may lack
-     *     parts that cannot affect those comparisons; pass the length of this path to get complete readings. With 0,
-     *     only {@link #decoded} is tested
+     * <p>The interpretations may be incomplete after {@code reach} bytes. Pass the length of this path to test them in
+     * full, or 0 to test only {@link #decoded}.
+     *
+     * @param reach the number of leading bytes that {@code test} looks at, as computed by {@link #reach}
      */
     public boolean anyReading(int reach, Predicate<String> test) {
         if (reach == 0) {
@@ -358,12 +381,13 @@ public final class RequestPath {
     }
 
     /**
-     * Returns other names under which an application may serve this path. They are derived from the readings by
-     * removing what Windows ignores (NTFS stream names, and dots at the end of a segment) and the {@code index.php}
-     * segment of PHP frameworks.
+     * Returns other paths (aliases) that an application may treat as the same resource. For example, PHP frameworks
+     * serve {@code /index.php/admin} as {@code /admin}. Windows ignores NTFS stream names and dots at the end of a
+     * segment.
      *
-     * <p>An alias can cause a protecting filter to apply. Unlike a reading, it never selects a route or makes a path
-     * ambiguous, because paths with aliases are common in legitimate requests.
+     * <p>A filter that protects an alias also applies to this path.
+     *
+     * <p>Legitimate paths often have aliases, so an alias never selects a route or makes a path ambiguous.
      *
      * @param reach as for {@link #anyReading}
      */
@@ -397,8 +421,8 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether some application may drop whole segments of this path, because it finds a dot segment or takes
-     * the first segment for a host name.
+     * Returns whether some application may drop whole segments of this path. For example, both {@code /a/../b} and
+     * {@code //a/b} may become {@code /b}, the latter because {@code a} is taken for a host name.
      */
     public boolean mayLoseSegments() {
         Boolean known = mayLoseSegments;
@@ -452,15 +476,16 @@ public final class RequestPath {
     }
 
     /**
-     * Returns readings that are accurate for at least {@code wanted} bytes, or an empty list if {@link #MAX_READINGS}
-     * or {@link #MAX_WORK} is exceeded.
+     * Returns all possible interpretations of this path, each accurate in at least its first {@code wanted} bytes.
+     * Returns an empty list if {@link #MAX_READINGS} or {@link #MAX_WORK} is exceeded.
      */
     private List<String> readings(int wanted) {
         List<String> known = readings;
         if (known != null && wanted <= knownReach) {
             return known;
         }
-        // Round the reach up to a power of two, so that rules of many different lengths need only a few searches.
+        // Round the number of bytes up to a power of two, so that the cached result can be reused for rules of many
+        // different lengths.
         int reach = Math.min(Integer.highestOneBit(wanted | 8) * 2, text.length());
         if (reach >= failedReach) {
             return List.of();
@@ -507,13 +532,15 @@ public final class RequestPath {
     }
 
     /**
-     * Removes the parts of a reading that cannot end up in its first {@code reach} bytes, whichever steps are applied.
-     * These are the tail of a long run of {@linkplain #isOrdinary ordinary} bytes, and everything that follows once
-     * enough bytes have been seen that no step removes. A path that {@linkplain #mayLoseSegments() may lose segments}
-     * is not shortened, because any part of it could move to the front.
+     * Shortens a path to speed up the search for its interpretations, without affecting the first {@code reach} bytes
+     * of any of them. It truncates long runs of {@linkplain #isOrdinary bytes without special meaning} and drops the
+     * unneeded end.
+     *
+     * <p>If an application {@linkplain #mayLoseSegments() might drop segments}, the path is returned unchanged, because
+     * any part of it could move to the front.
      */
     private String shorten(String reading, int reach) {
-        // Keep a margin, because an alias may drop the front controller, and because a comparison also looks at the
+        // Keep some extra bytes, because an alias may remove "/index.php", and because a comparison also looks at the
         // byte after the configured path.
         int enough = reach + FRONT_CONTROLLER.length();
         if (reading.length() <= enough || mayLoseSegments()) {
@@ -538,7 +565,8 @@ public final class RequestPath {
             plainLength = appendDecoded(plain, plainLength, path[i]);
             byte last = plain[plainLength - 1];
             boolean ordinary = isOrdinary(last) && plain[Math.max(0, plainLength - 2)] != '%';
-            // A parameter or a stream name extends at most to the next slash that is not encoded.
+            // Track whether this byte is in a path parameter (";v=1") or an NTFS stream name, which an application may
+            // remove. Both end at the next unencoded slash at the latest.
             removable = last == ';' || (mayHaveStream && last == ':') || (removable && path[i] != '/');
             lasting += ordinary && !removable ? 1 : 0;
             word = ordinary && plainLength > before ? word + 1 : 0;
@@ -548,10 +576,12 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether a byte has no special meaning for any step or alias. It may still be a digit of a percent escape.
+     * Returns whether a byte in a path has no special meaning to any application. The byte may still be a digit of a
+     * percent escape.
      */
     private static boolean isOrdinary(byte b) {
-        // The mask excludes every byte that can occur in an overlong UTF-8 sequence before its last byte.
+        // A non-ASCII byte with none of the 0x0e bits set is not ordinary. It could begin or continue an overlong UTF-8
+        // encoding of an ASCII character such as "/".
         return b < 0 ? (b & 0x0e) != 0 : !isPadding(b) && !isSeparator(b) && b != '%' && b != ':' && b != '$';
     }
 
@@ -658,8 +688,9 @@ public final class RequestPath {
         return path;
     }
 
-    // ---- Steps
-    // A path can have thousands of segments, so each step edits the bytes in place, and returns the new length.
+    // ---- Path transformations
+    // A path can have thousands of segments, so each transformation edits the bytes in place and returns the new
+    // length.
 
     private static String edit(String path, ToIntFunction<byte[]> step) {
         byte[] bytes = path.getBytes(ISO_8859_1);
@@ -683,7 +714,7 @@ public final class RequestPath {
     private static int decodeFully(byte[] path) {
         int length = 0;
         for (byte b : path) {
-            // Most bytes complete nothing, and this loop runs over the whole of a long path.
+            // Most bytes do not complete an escape sequence, so use a fast path for them.
             if (b < 0 || (length > 1 && path[length - 2] == '%')) {
                 length = appendDecoded(path, length, b);
             } else {
@@ -831,7 +862,10 @@ public final class RequestPath {
         return length;
     }
 
-    /** The index of the first byte of an overlong sequence for an ASCII character that ends at {@code last}; -1 if there is none. */
+    /**
+     * Looks for an overlong UTF-8 sequence that ends at {@code last} and encodes an ASCII character. Returns the index
+     * of its first byte, or -1 if there is no such sequence.
+     */
     private static int overlongStart(byte[] path, int last) {
         if ((path[last] & 0xc0) != 0x80 || last < 2) {
             return -1;
@@ -851,8 +885,8 @@ public final class RequestPath {
     }
 
     /**
-     * Truncates each segment that contains an NTFS stream type at its first colon, and drops the segment if nothing
-     * remains.
+     * Removes NTFS stream suffixes. If a segment contains a stream type, everything from its first colon onward is
+     * removed. A segment that becomes empty is dropped.
      */
     private static int removeStreams(byte[] path) {
         int length = 0;
@@ -906,7 +940,10 @@ public final class RequestPath {
         return path.length;
     }
 
-    /** Moves a range of bytes to the end of the {@code length} bytes that are already kept, and returns the new length. */
+    /**
+     * Appends a range of bytes to the output, and returns the output's new length. The output is the first {@code
+     * length} bytes of the same array.
+     */
     private static int keep(byte[] path, int from, int to, int length) {
         if (from != length) {
             for (int i = from; i < to; i++) {
@@ -916,7 +953,7 @@ public final class RequestPath {
         return length + to - from;
     }
 
-    /** Returns the length of the path if the character does not occur. */
+    /** Returns the index of the next occurrence of a character, or the length of the path if there is none. */
     private static int indexOf(byte[] path, char wanted, int from) {
         int at = from;
         while (at < path.length && path[at] != wanted) {
@@ -935,7 +972,7 @@ public final class RequestPath {
     }
 
     private static boolean isUnreserved(int b) {
-        // Host names have the same characters.
+        // The unreserved characters are exactly the characters allowed in host names.
         return Ascii.isHost((byte) b);
     }
 

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ResponseHead {
     /**
-     * Limit for header lines. Some applications set hundreds of cookies. Bounds the work for {@code Connection: a, b, c}, since each
-     * name is compared with every line.
+     * Maximum number of header lines in a response. A limit is needed because each name listed in a {@code Connection}
+     * header is compared with every line. The limit is high because some applications set hundreds of cookies.
      */
     public static final int MAX_LINES = 1000;
 
@@ -28,10 +28,12 @@ public final class ResponseHead {
     public int statusEnd;
     public int upgradeLine;
 
-    /** Whether the response asks for a login that lasts for the connection; see {@link HeaderField#logsConnectionIn}. */
+    /** Whether the response requests connection-based authentication; see {@link HeaderField#logsConnectionIn}. */
     public boolean connectionLogin;
 
-    /** Whether another program could read a different message. The connection must then not be used again. */
+    /**
+     * Whether another parser might interpret the message differently, in which case the connection must not be reused.
+     */
     private boolean doubtful;
 
     /** Whether the head was converted from HTTP/2. The body then ends with the stream. Set after {@link #parse}. */
@@ -40,7 +42,11 @@ public final class ResponseHead {
     /** Whether the HTTP/2 stream ended with the head. Set after {@link #parse}. */
     public boolean endsStream;
 
-    /** @return null if it is valid, else the fault as a constant text */
+    /**
+     * Parses a response head, repairing harmless syntax errors.
+     *
+     * @return null if the head is valid, otherwise a constant error message
+     */
     @Nullable
     public String parse(byte[] head, int length) {
         doubtful = false;
@@ -50,7 +56,8 @@ public final class ResponseHead {
         }
         byte[] repaired = ResponseRepair.repair(head, length);
         if (repaired == null || strictly(repaired, repaired.length) != null) {
-            // Parse again, so that the fault refers to the original bytes.
+            // The repair failed. Parse the original bytes again, so that the error describes what the endpoint really
+            // sent.
             return strictly(head, length);
         }
         doubtful = true;
@@ -95,7 +102,8 @@ public final class ResponseHead {
             return fault;
         }
         if (lines.transferEncodings > 0 && (lines.contentLength != HeaderLines.NO_LENGTH || minorVersion == 0)) {
-            // Use the chunks, and close the connection afterwards (RFC 9112, 6.1 and 6.3).
+            // Transfer-Encoding is invalid together with Content-Length, and in HTTP/1.0. Follow the Transfer-Encoding,
+            // but do not reuse the connection (RFC 9112, 6.1 and 6.3).
             lines.contentLength = HeaderLines.NO_LENGTH;
             doubtful = true;
         }
@@ -155,7 +163,10 @@ public final class ResponseHead {
         return answersHead || status == 204 || status == 304 || status < 200;
     }
 
-    /** The body will be changed, so its length is unknown. Like a body from HTTP/2, it has no chunk marks and may have a trailer. */
+    /**
+     * Removes the framing information because the body will be transformed. Like an HTTP/2 body, the result has no
+     * known length or chunk framing, and may have trailers.
+     */
     public void dropFraming() {
         http2 |= lines.chunked;
         endsStream = false;
@@ -164,10 +175,10 @@ public final class ResponseHead {
     }
 
     /**
-     * Becomes the head of a final response that this process makes.
+     * Sets this object to the head of a locally generated final response.
      *
-     * @param contentLength in bytes; negative if it is not known
-     * @throws IllegalArgumentException if a {@link LocalReply} could not have this status or these headers
+     * @param contentLength the body size in bytes, or a negative value if unknown
+     * @throws IllegalArgumentException if the status or headers would be invalid for a {@link LocalReply}
      */
     public void set(int finalStatus, List<HttpHeader> headers, long contentLength) {
         LocalReply.check(finalStatus, headers);
@@ -186,7 +197,8 @@ public final class ResponseHead {
     /** Whether the connection can be used for another request. */
     public boolean keepAlive() {
         if (status == 204 && (lines.chunked || lines.contentLength > 0)) {
-            // The header announces a body that must not exist (RFC 9110, 8.6; RFC 9112, 6.1). It may still arrive.
+            // A 204 must not have a body (RFC 9110, 8.6; RFC 9112, 6.1), but these headers announce one. Do not reuse
+            // the connection, because that body may still arrive.
             return false;
         }
         if (doubtful) {

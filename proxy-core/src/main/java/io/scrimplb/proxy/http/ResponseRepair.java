@@ -12,10 +12,16 @@ import org.jspecify.annotations.Nullable;
  * An ambiguous head stays invalid. Only used after the strict parser has refused a head.
  */
 final class ResponseRepair {
-    /** Control characters except NUL and CR, which end a line or a value for some programs. */
+    /**
+     * Matches the control characters that can safely be replaced with spaces. NUL and CR are excluded, because some
+     * programs treat them as the end of a line or value.
+     */
     private static final Pattern CONTROL = Pattern.compile("[\\x01-\\x08\\x0b\\x0c\\x0e-\\x1f\\x7f]");
 
-    /** Fields that define where the message ends. A program that ignores one of them reads a different message. */
+    /**
+     * Matches the headers that determine where a message ends. Invalid syntax in these lines is not repaired, because a
+     * program that ignored the invalid line would disagree about the end of the message.
+     */
     private static final Pattern FRAMING =
             Pattern.compile("(?i)^(?:Content-Length|Transfer-Encoding|Connection|Upgrade)([ \\t]*):.*");
 

@@ -9,7 +9,7 @@ import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Keeps a cookie of the proxy out of shared caches, which would give it to all their clients (RFC 9111, 7.3). */
+/** Keeps the proxy's cookies out of shared caches, which would serve them to all their clients (RFC 9111, 7.3). */
 public final class SharedCaching {
     private static final Pattern PRIVATE = Pattern.compile("(^|,)\\s*+(private|no-store)\\s*+(,|$)");
     private static final Pattern SHARED = Pattern.compile("(^|,)\\s*+(s-maxage|max-age)=\"?0*+[1-9]");
@@ -20,14 +20,18 @@ public final class SharedCaching {
     private SharedCaching() {}
 
     /**
-     * Forbids shared caches to store a response, unless the application means it for them. They may also store one that says nothing
-     * (RFC 9111, 4.2.2). A response with a cookie of the application may begin a session, so it becomes private too.
+     * Tries to mark a response as private, so that the proxy can add a cookie without a shared cache storing it. This
+     * is needed even if the response has no caching headers (RFC 9111, 4.2.2).
      *
-     * @param edits the changes to the response so far; gets the new one
-     * @return whether the response is private now
+     * <p>A response that the application explicitly made cacheable is left unchanged. The exception is a response that
+     * also sets an application cookie, because it may start a session.
+     *
+     * @param edits the response edits so far, to which the new edit is added
+     * @return whether the response is now private
      */
     public static boolean makePrivate(ResponseHead head, HeaderEdits edits) {
-        // A CDN prefers these to Cache-Control (RFC 9213).
+        // Give up if CDN-Cache-Control or Surrogate-Control allows caching. A CDN would then ignore "Cache-Control:
+        // private" (RFC 9213).
         if (isForSharedCaches(
                 value("cdn-cache-control", head, edits) + ',' + value("surrogate-control", head, edits), false)) {
             return false;
@@ -47,14 +51,20 @@ public final class SharedCaching {
         return true;
     }
 
-    /** Frameworks send {@code public, max-age=0} with every file, and a cache gains little from such a response. */
+    /**
+     * Returns whether the directives are meant for shared caches. {@code public, max-age=0} does not count, because
+     * frameworks send it with every file and caches gain little from it.
+     */
     private static boolean isForSharedCaches(String control, boolean expiresLater) {
         return SHARED.matcher(control).find()
                 || ((expiresLater || PUBLIC.matcher(control).find())
                         && !STALE.matcher(control).find());
     }
 
-    /** All values of a field as the client gets them, in lower case and separated by commas. */
+    /**
+     * Returns all values of a response header after {@code edits} have been applied. The values are converted to lower
+     * case and joined with commas.
+     */
     private static String value(String name, ResponseHead head, HeaderEdits edits) {
         StringJoiner all = new StringJoiner(",");
         for (int i = 0; i < head.lines.count; i++) {

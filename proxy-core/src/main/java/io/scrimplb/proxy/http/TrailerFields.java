@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Filters trailer fields. Removes all that concern framing, routing, authentication or the treatment of the content (RFC 9110, 6.5.1),
- * because a program may merge them into the header after it has used the header.
+ * Removes trailer fields that affect framing, routing, authentication or the handling of the content (RFC 9110, 6.5.1).
+ * Some programs merge trailers into the headers, so these fields could override headers that have already been checked.
  */
 public final class TrailerFields {
     /** Largest trailer section. */
@@ -41,7 +41,7 @@ public final class TrailerFields {
     /** See {@link HeaderField#isSpellingOf}. */
     private static final Pattern SEPARATOR = Pattern.compile("[^a-z0-9-]");
 
-    /** No lines. */
+    /** An empty trailer section. */
     public static final byte[] NONE = {};
 
     private TrailerFields() {}
@@ -74,10 +74,11 @@ public final class TrailerFields {
     }
 
     /**
-     * Leaves out the fields that were set or removed in the header, and the identity headers of a request.
+     * Removes two kinds of field from the trailers: the identity headers of a request, and any field that {@code edits}
+     * sets or removes.
      *
-     * @param lines as returned by {@link #allowed}
-     * @param edits null for none
+     * @param lines the trailer lines returned by {@link #allowed}
+     * @param edits the header edits, or null
      */
     static byte[] without(byte[] lines, @Nullable HeaderEdits edits) {
         if (edits == null || lines.length == 0) {

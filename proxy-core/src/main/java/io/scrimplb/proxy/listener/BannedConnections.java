@@ -13,9 +13,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Refuses and ends the connections of banned clients. A channel is judged on its event loop. */
+/**
+ * Rejects new connections from banned clients and closes their existing connections. Each channel is checked on its own
+ * event loop.
+ */
 public final class BannedConnections {
-    /** Many changes within this time cause one search for open connections. */
+    /** Delay that coalesces a burst of ban changes into one scan of the open connections. */
     private static final long SEARCH_DELAY_MILLIS = 100;
 
     private static final AttributeKey<Boolean> FROM_PARENT = AttributeKey.valueOf(BannedConnections.class, "parent");
@@ -29,12 +32,15 @@ public final class BannedConnections {
         this.context = context;
     }
 
-    /** Notes that the other end of a connection is a parent. */
+    /** Marks a connection as coming from a parent load balancer. */
     static void markParent(Channel channel) {
         channel.attr(FROM_PARENT).set(true);
     }
 
-    /** Whether the client of a connection is banned: the one in its PROXY header, else its other end. */
+    /**
+     * Returns whether a connection's client is banned. The client address is taken from the PROXY header if there is
+     * one.
+     */
     static boolean isBanned(Channel channel, ProxyContext context) {
         InetSocketAddress client =
                 context.bans().isEmpty() ? null : ClientAddresses.of(channel).client();
@@ -50,7 +56,10 @@ public final class BannedConnections {
                 && !(context.bans().isValidating() && context.snapshot().http(listener) != null);
     }
 
-    /** Ends the connections and requests of banned clients soon. Any thread; returns at once. */
+    /**
+     * Schedules the closing of banned clients' connections and requests. May be called from any thread, and does not
+     * block.
+     */
     public void disconnect() {
         if (context.bans().isEmpty() || searchPlanned.getAndSet(true)) {
             return;

@@ -43,7 +43,7 @@ final class ClientHandshake extends SweepableHandler {
     private @Nullable ChannelHandlerContext ctx;
     private boolean over;
 
-    /** @param beginNanos when the client's time started */
+    /** @param beginNanos the time from which the handshake timeout is measured */
     ClientHandshake(
             LoopResources resources,
             ListenerHandle listener,
@@ -62,7 +62,7 @@ final class ClientHandshake extends SweepableHandler {
         this.beginNanos = beginNanos;
     }
 
-    /** Bytes that a connection needs only during its handshake. */
+    /** Returns the additional memory that a connection needs during its handshake. */
     static int footprint(boolean asksForCertificate) {
         return asksForCertificate ? Footprint.HANDSHAKE + Footprint.CLIENT_CHAIN : Footprint.HANDSHAKE;
     }
@@ -89,8 +89,8 @@ final class ClientHandshake extends SweepableHandler {
                 end(left ? HandshakeResult.ABORTED : HandshakeResult.REFUSED);
             }
         } else if (event instanceof SslCloseCompletionEvent) {
-            // The client sends no more. It need not read what is still sent to it (RFC 8446, 6.1). Like
-            // most servers, end both directions.
+            // After close_notify, the client is not required to read further data (RFC 8446, 6.1). Close both
+            // directions, as most servers do.
             context.close();
         } else {
             context.fireUserEventTriggered(event);
@@ -172,7 +172,10 @@ final class ClientHandshake extends SweepableHandler {
         }
     }
 
-    /** It is not known yet whether a request follows, and the handshake ends soon. */
+    /**
+     * Does nothing. A connection that is still in its handshake stays open during a drain, so that the client's first
+     * request is not lost.
+     */
     @Override
     public void drain() {}
 

@@ -31,12 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the beginning of a client's TLS connection: reads the ClientHello, finds the certificate, and adds the engine. A
- * listener without certificates answers with unrecognized_name.
+ * Reads a client's ClientHello, selects the certificate and installs the TLS engine. A listener without certificates
+ * responds with unrecognized_name.
  *
- * <p>A client may later request a host that its certificate is not for; it is served, and may use one connection for all names of a
- * certificate (RFC 9113, 9.1.1). The exceptions are hosts that are passed through or need a client certificate: the client gets 421 and
- * opens another connection.
+ * <p>Requests are served even if the selected certificate does not cover their host, and a client may use one
+ * connection for all names in a certificate (RFC 9113, 9.1.1). The exceptions are hosts that use passthrough or require
+ * a client certificate. For those, the client receives a 421 and opens a new connection.
  */
 final class ClientHelloHandler extends SweepableHandler {
     private static final Logger log = LoggerFactory.getLogger(ClientHelloHandler.class);
@@ -74,7 +74,7 @@ final class ClientHelloHandler extends SweepableHandler {
         loop.share(ctx.channel());
     }
 
-    /** The client's time starts now, after the PROXY header if there is one. */
+    /** Starts the handshake timeout. Any PROXY header has already been read. */
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
         beginNanos = loop.tick();
@@ -111,7 +111,8 @@ final class ClientHelloHandler extends SweepableHandler {
         ClientHelloReader.State state = reader.read(bytes);
         if (state == ClientHelloReader.State.INCOMPLETE) {
             if (before == null) {
-                // Copied, because the loop's shared read buffer must not be held. The reader limits the size.
+                // Copy the partial ClientHello, because the event loop reuses its read buffer. ClientHelloReader limits
+                // how large the copy can get.
                 gathered = ctx.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
                 bytes.release();
             }
@@ -151,14 +152,13 @@ final class ClientHelloHandler extends SweepableHandler {
             ctx.close();
             return;
         }
-        // A certificate authority that validates one of our hosts is answered even if the host's connections are passed
-        // through.
+        // Answer a CA's challenge even if the host normally uses TLS passthrough.
         if (!(challenge && certificate != null) && passThrough(ctx, snapshot, hello, bytes)) {
             return;
         }
         if (challenge && certificate == null
                 || !challenge && !hello.protocols().isEmpty() && !speaksOneOf(hello, table)) {
-            // RFC 7301, 3.2. A client that speaks another protocol must not get HTTP.
+            // Refuse the handshake if none of the client's ALPN protocols can be served (RFC 7301, 3.2).
             bytes.release();
             refuse(ctx, HandshakeResult.NO_PROTOCOL, NO_APPLICATION_PROTOCOL);
             return;
@@ -181,10 +181,12 @@ final class ClientHelloHandler extends SweepableHandler {
             bytes.release();
             throw e;
         }
-        // The sweep enforces the timeout, without a timer per connection.
+        // Disable Netty's handshake timer. The event loop's periodic check enforces the timeout without needing a timer
+        // per connection.
         engine.setHandshakeTimeoutMillis(0);
         ChannelPipeline pipeline = ctx.pipeline();
-        // Passes on complete records, so that the engine holds nothing of the loop's read buffer.
+        // Forwards only complete TLS records, so that the TLS engine never holds on to part of the event loop's read
+        // buffer.
         pipeline.addLast(records);
         // Encrypts and decrypts.
         pipeline.addLast(engine);
@@ -197,7 +199,7 @@ final class ClientHelloHandler extends SweepableHandler {
         }
     }
 
-    /** Relays a connection without decrypting it, if its host is configured so. Returns false if it is not. */
+    /** Starts relaying the connection without decryption. Returns false if the host does not use passthrough. */
     private boolean passThrough(ChannelHandlerContext ctx, Snapshot snapshot, ClientHello hello, ByteBuf bytes) {
         if (snapshot.passthrough(listener, hello.serverName()) == null) {
             return false;
@@ -218,9 +220,10 @@ final class ClientHelloHandler extends SweepableHandler {
     }
 
     /**
-     * Sends a fatal alert (RFC 8446, 6) and closes. There is no engine yet that could do it.
+     * Sends a fatal alert (RFC 8446, 6) and closes the connection. The record is built by hand because no TLS engine
+     * exists yet.
      *
-     * @param alert its number
+     * @param alert the alert code
      */
     private void refuse(ChannelHandlerContext ctx, HandshakeResult result, int alert) {
         log.debug("refused {}: {}", ctx.channel(), result);
@@ -229,7 +232,7 @@ final class ClientHelloHandler extends SweepableHandler {
         ctx.channel().writeAndFlush(Unpooled.wrappedBuffer(record)).addListener(ChannelFutureListener.CLOSE);
     }
 
-    /** Answers an HTTP request in clear text and closes. */
+    /** Sends a plaintext error to a client that used plain HTTP, and closes the connection. */
     private void answerClearText(Channel open) {
         resources.context().unattributed().error(loop.index(), ErrorCause.BAD_REQUEST);
         byte[] reply = resources.h1().refusal(CLEAR_TEXT);
@@ -247,7 +250,8 @@ final class ClientHelloHandler extends SweepableHandler {
     public void channelInactive(ChannelHandlerContext ctx) {
         if (!over) {
             over = true;
-            // A client that connects and sends nothing, such as a health check, has not begun a handshake.
+            // Count an aborted handshake only if the client sent something. TCP health checks connect and close without
+            // starting one.
             if (gathered != null) {
                 count(HandshakeResult.ABORTED);
             }
@@ -276,7 +280,7 @@ final class ClientHelloHandler extends SweepableHandler {
         }
     }
 
-    /** A connection that has sent nothing can be closed. A handshake that has begun ends soon. */
+    /** Closes the connection if it has sent nothing. A handshake in progress is allowed to finish. */
     @Override
     public void drain() {
         if (gathered == null

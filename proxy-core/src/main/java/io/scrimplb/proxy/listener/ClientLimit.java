@@ -8,7 +8,7 @@ import io.scrimplb.proxy.transport.Loop;
 import java.net.InetAddress;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Limits the number of client connections over all listeners, in total and for each client. Any thread. */
+/** Limits the number of client connections across all listeners, both in total and per client. Thread-safe. */
 public final class ClientLimit {
     private final AtomicInteger open = new AtomicInteger();
     private final ConnectionsByClient byClient = new ConnectionsByClient();

@@ -16,7 +16,7 @@ import java.net.InetSocketAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Adds the handlers of a client's connection, in order, with the reason for each. */
+/** Applies the connection limits to a new client connection and sets up its pipeline. */
 final class ConnectionInitializer extends ChannelInitializer<Channel> {
     private static final Logger log = LoggerFactory.getLogger(ConnectionInitializer.class);
 
@@ -26,7 +26,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
     private final boolean http;
     private final boolean tunnelled;
 
-    /** @param tunnelled whether the connections come through a tunnel, whose other end has proved that it is a parent */
+    /** @param tunnelled whether connections arrive through a tunnel from an authenticated parent load balancer */
     ConnectionInitializer(
             LoopResources resources, ClientLimit clients, ListenerHandle listener, boolean http, boolean tunnelled) {
         this.resources = resources;
@@ -51,12 +51,13 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             return;
         }
         if (!clients.enter(channel, snapshot.limits().connections(), resources.loop(), listener)) {
-            // Without an answer, which would cost what the limit has to save.
+            // Close without a response, because responding would use the resources that the limit protects.
             resources.context().unattributed().error(resources.loop().index(), ErrorCause.CONNECTION_LIMIT);
             channel.close();
             return;
         }
-        // A trusted proxy brings many clients. It may name them by the PROXY protocol.
+        // Apply the per-client connection limit, unless the peer is a trusted proxy that carries many clients. In that
+        // case, the limit is applied later to the client named in the PROXY header.
         boolean trusted = false;
         if (channel.remoteAddress() instanceof InetSocketAddress peer) {
             trusted = snapshot.trusted(listener).contains(peer.getAddress());
@@ -73,14 +74,14 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
         ChannelPipeline pipeline = channel.pipeline();
         ProxyHeaderReader.Wait wait = trusted ? waitForHeader(snapshot) : null;
         if (wait != null) {
-            // First, because the PROXY header precedes everything else and contains the client's address.
+            // Add this handler first, because the PROXY header comes before any TLS or HTTP bytes.
             pipeline.addLast(new ProxyHeaderReader(resources.loop(), resources.context(), clients, listener, wait));
         }
         if (http && snapshot.tls(listener)) {
             // Reads the ClientHello, then replaces itself by the handlers for TLS and HTTP.
             pipeline.addLast(new ClientHelloHandler(resources, listener));
         } else if (http) {
-            // Reads requests and answers them. Leaves when a connection becomes a tunnel.
+            // Reads and answers requests. This handler removes itself after a protocol upgrade.
             pipeline.addLast(new H1ClientConnection(resources.h1(), listener, null));
         } else {
             // Finds an endpoint, then starts a relay. Until then nothing but a PROXY header is read.
@@ -98,7 +99,11 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
                 && resources.context().parents().contains(peer.getAddress());
     }
 
-    /** A parent behind NAT looks like a stranger, and sees only closed connections. So the log says what to do, once a minute. */
+    /**
+     * Closes a connection from an unknown address to a port that is reserved for parent load balancers. Also logs a
+     * hint, at most once a minute. The sender may be a real parent behind NAT, and without the hint the operator would
+     * see only closed connections.
+     */
     private void refuseStranger(Channel channel) {
         ApplicationCounters counters = resources.context().unattributed();
         counters.error(resources.loop().index(), ErrorCause.NOT_ALLOWED);
@@ -118,10 +123,12 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             return ProxyHeaderReader.Wait.FOR_THE_CLIENT;
         }
         if (listener.forParents()) {
-            // A parent always sends one, and the balancer may need the client's address.
+            // Wait for the PROXY header, which a parent load balancer always sends. It carries the client's address,
+            // which may be needed to select an endpoint.
             return ProxyHeaderReader.Wait.FOR_A_WHILE;
         }
-        // The endpoint may have to be told the client's address, and allow has to judge it.
+        // Wait for the header only if the client's address is needed, either to pass it on to the endpoint or to check
+        // it against an allow or deny filter.
         Upstream upstream = snapshot.session(listener);
         return upstream == null
                         || (upstream.connection().proxyProtocol() == ProxyProtocol.NONE && upstream.filters() == null)

@@ -4,19 +4,21 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Counts the connections of each client in a table of fixed size: a count-min sketch (Cormode and Muthukrishnan, 2005) of two rows. A
- * client is never counted too low. It is counted too high if it shares both of its counters with others, which is rare as long as there
- * are fewer clients than counters. Any thread, without locks.
+ * Estimates each client's number of connections in a fixed amount of memory. Thread-safe and lock-free.
+ *
+ * <p>Each client is hashed to two counters, and the smaller value is its count (a count-min sketch; Cormode and
+ * Muthukrishnan, 2005). A count is never too low. It is too high only if the client shares both counters with other
+ * clients, which is rare while there are fewer clients than counters.
  */
 final class ConnectionsByClient {
-    /** Counters of a row; a power of two. Both rows take 512 KiB. */
+    /** Number of counters per row, a power of two. The two rows take 512 KiB in total. */
     private static final int COUNTERS = 65_536;
 
     private static final int HASH_BITS = 16;
 
     private final AtomicIntegerArray counters = new AtomicIntegerArray(2 * COUNTERS);
 
-    // Secret odd numbers, so that nobody can choose addresses that share the counters of another client.
+    // Secret odd multipliers, so that an attacker cannot pick addresses that collide with another client.
     private final long first;
     private final long second;
 
@@ -27,9 +29,9 @@ final class ConnectionsByClient {
     }
 
     /**
-     * Counts a new connection.
+     * Counts a new connection, unless the client has reached its limit.
      *
-     * @return false if the client already has as many as allowed; it is not counted then
+     * @return whether the connection was counted
      */
     boolean opened(long client, int limit) {
         int one = counters.incrementAndGet(slot(client, first));

@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The listening sockets of a proxy. Called under the lock of ProxyServer. */
+/** Manages a proxy's listening sockets. Callers must hold the proxy's lock. */
 public final class Listeners {
     private static final Logger log = LoggerFactory.getLogger(Listeners.class);
 
@@ -62,7 +62,7 @@ public final class Listeners {
     /** Time for clients to complete their TCP handshake before a port is closed: one round trip. */
     private static final long HANDSHAKE_NANOS = 200_000_000L;
 
-    /** Follows the name of a TLS listener in that of its UDP port. */
+    /** The suffix added to a TLS listener's name to form the name of its UDP port. */
     public static final String HTTP3 = "/http3";
 
     private final EventLoops loops;
@@ -79,19 +79,19 @@ public final class Listeners {
 
     private int udpPorts;
 
-    /** The UDP ports of TLS listeners, by the name of the listener and {@link #HTTP3}. */
+    /** The HTTP/3 ports, keyed by listener name plus {@link #HTTP3}. */
     private final Map<String, Bound> http3 = new HashMap<>();
 
-    /** Why this machine cannot serve HTTP/3; null if it can, or if nobody has asked yet. */
+    /** The reason why this machine cannot serve HTTP/3, or null if it can or this has not been checked. */
     private @Nullable String http3Missing;
 
     private InheritedSockets inherited = InheritedSockets.none();
-    /** Clients wait for routes. */
+    /** Whether accepting is paused until the routes are known. */
     private boolean paused;
-    /** Another process serves the clients. */
+    /** Whether accepting is paused because another process is serving the clients. */
     private boolean held;
 
-    /** Another process reads the UDP ports. */
+    /** Whether another process is reading the UDP ports. */
     private boolean datagramsHeld;
 
     public Listeners(EventLoops loops, ProxyContext context, ClientLimit clients) {
@@ -153,7 +153,7 @@ public final class Listeners {
         return sockets;
     }
 
-    /** The ports take turns at the event loops. */
+    /** Creates the service for a UDP port. Ports are assigned to event loops round robin. */
     private DatagramService newUdpPort(ListenerHandle handle) {
         if (flows == null) {
             flows = new FlowBudget(loops);
@@ -163,9 +163,9 @@ public final class Listeners {
     }
 
     /**
-     * Opens or closes the UDP ports of the TLS listeners for clients.
+     * Opens or closes the HTTP/3 ports of the client-facing TLS listeners.
      *
-     * @return the ports that cannot be bound, or one problem if this machine has no HTTP/3
+     * @return a problem for each port that cannot be bound, or a single problem if this machine does not support HTTP/3
      */
     public List<SpecProblem> serveHttp3(boolean on) {
         closeHttp3(open -> !on);
@@ -216,7 +216,9 @@ public final class Listeners {
         return Stream.concat(bound.values().stream(), http3.values().stream());
     }
 
-    /** Stops reading the UDP ports that another process serves too, and returns what it needs to go on. */
+    /**
+     * Stops reading the UDP ports shared with another process, and returns the state that it needs to take them over.
+     */
     public Map<InetSocketAddress, DatagramState> handOver(Set<ListenAddress> served) {
         datagramsHeld = true;
         Map<InetSocketAddress, DatagramState> states = new HashMap<>();
@@ -228,7 +230,7 @@ public final class Listeners {
         return states;
     }
 
-    /** Reads the UDP ports from now on, and goes on where another process has stopped. */
+    /** Starts reading the UDP ports, resuming from another process's state. */
     public void takeOver(Map<InetSocketAddress, DatagramState> before) {
         Map<InetSocketAddress, DatagramState> unused = new HashMap<>(before);
         all().forEach(open -> {
@@ -239,15 +241,16 @@ public final class Listeners {
         });
         unused.values().forEach(DatagramState::discard);
         datagramsHeld = false;
-        // TCP connections that were left to a successor go on waiting for one.
+        // Resume only the UDP listeners. During a handover to a new process, pending TCP connections must stay queued
+        // for that process.
         if (accepting()) {
             all().filter(open -> open.address().udp()).forEach(open -> open.sockets.accept());
         }
     }
 
     /**
-     * Sets the sockets that listeners take instead of binding their address. All connections wait, or are served by the other
-     * process, until {@link #acceptInherited}.
+     * Sets the inherited sockets, which listeners reuse instead of binding. This process accepts no connections until
+     * {@link #acceptInherited} is called.
      */
     public void inherit(InheritedSockets sockets) {
         inherited = sockets;
@@ -255,7 +258,7 @@ public final class Listeners {
         datagramsHeld = true;
     }
 
-    /** Accepts connections beside the other process, unless they {@linkplain #pause wait} for another reason. */
+    /** Starts accepting connections alongside the other process, unless accepting is {@linkplain #pause paused}. */
     public void acceptInherited() {
         held = false;
         acceptIfAllowed();
@@ -271,12 +274,12 @@ public final class Listeners {
         all().forEach(open -> action.accept(open.address(), open.sockets));
     }
 
-    /** Listeners that are opened from now on let connections wait until {@link #accept}. */
+    /** Prevents listeners opened after this call from accepting connections until {@link #accept} is called. */
     public void pause() {
         paused = true;
     }
 
-    /** Accepts connections at all listeners from now on, first those that wait. */
+    /** Resumes accepting connections on all listeners. */
     public void accept() {
         paused = false;
         acceptIfAllowed();
@@ -298,7 +301,10 @@ public final class Listeners {
         return loop -> new ConnectionInitializer(resources.get(loop.index()), clients, handle, http, false);
     }
 
-    /** Where a tunnel from a parent leads for a port. Only listeners for parents can be reached. Any thread. */
+    /**
+     * Returns the local destination for a target that a parent requests through its tunnel. Only listeners for parents
+     * are reachable. May be called from any thread.
+     */
     public Destination fromParent(TunnelTarget target) {
         Bound open = forParents.get(target.port());
         if (open == null || target.udp() != (open.spec instanceof UdpListenerSpec)) {
@@ -348,7 +354,7 @@ public final class Listeners {
         bound.clear();
     }
 
-    /** Closes listeners together, so that clients' handshakes are waited for only once. */
+    /** Closes several listeners together, so that the wait for pending TCP handshakes happens only once. */
     private void retire(List<Bound> gone) {
         boolean waits = false;
         for (Bound one : gone) {

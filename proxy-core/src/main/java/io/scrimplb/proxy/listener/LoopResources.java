@@ -12,7 +12,7 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 
-/** What all client connections of one event loop share. */
+/** The objects shared by all client connections on one event loop. */
 record LoopResources(EventLoops loops, Loop loop, ProxyContext context, H1Resources h1, H2Resources h2) {
     /** Must be called on the event loop. */
     static LoopResources create(EventLoops loops, Loop loop, ProxyContext context) {

@@ -15,32 +15,37 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the PROXY header of a connection from a trusted peer, then leaves the pipeline. A peer may also send none, because
- * neither a valid request nor a TLS record begins like a header. The protocol's specification forbids such guessing, because
- * strangers could forge addresses. Here only trusted peers get this handler. A peer that passes on what strangers send first
- * could just as well pass on a forged X-Forwarded-For.
+ * Reads the optional PROXY header from a trusted peer, then removes itself from the pipeline. The header can be
+ * auto-detected because no valid HTTP request or TLS record starts with the same bytes.
+ *
+ * <p>The PROXY specification forbids auto-detection, because any client could then send a header with a forged address.
+ * This handler is therefore installed only for trusted peers.
+ *
+ * <p>Forgery remains possible if a trusted peer forwards a client's bytes unchecked. However, such a peer would also
+ * forward a forged X-Forwarded-For, so the risk is not new.
  */
 final class ProxyHeaderReader extends SweepableHandler {
-    /** What depends on the header. It decides what happens to a silent client. */
+    /** How long to wait for the header, which determines how a silent client is handled. */
     enum Wait {
         /**
-         * Clients of this protocol speak first, and nothing begins before. A silent client is closed when it was idle for too
-         * long.
+         * Wait for the first bytes, because the client speaks first in this protocol. A silent client is closed after
+         * the idle timeout.
          */
         FOR_THE_CLIENT,
         /**
-         * The endpoint has to be told the client's address, so the session cannot begin without it. But the client may be
-         * waiting for the endpoint to speak. If it is silent for {@link #SILENCE_NANOS}, there is no header.
+         * Wait up to {@link #SILENCE_NANOS}, then assume that there is no header. This is for TCP sessions that need
+         * the client's address. They cannot wait indefinitely, because in some protocols the client sends nothing until
+         * the server has spoken.
          */
         FOR_A_WHILE,
         /**
-         * Only the log depends on the header. The session begins immediately, and the client's first bytes are checked when
-         * they come.
+         * Start the session immediately and check the first bytes when they arrive. The header is only needed for
+         * logging.
          */
         NOT
     }
 
-    /** Section 2: "at least 3 seconds to cover a TCP retransmit". */
+    /** The PROXY protocol specification, section 2, asks for "at least 3 seconds to cover a TCP retransmit". */
     private static final long SILENCE_NANOS = 3_000_000_000L;
 
     private final Loop loop;
@@ -107,7 +112,7 @@ final class ProxyHeaderReader extends SweepableHandler {
                     bytes.release();
                     refuse(context, ErrorCause.BANNED);
                 } else if (client == null
-                        // A parent has counted the connection for its client already.
+                        // Skip the per-client connection limit, which a parent load balancer has already applied.
                         || listener.forParents()
                         || clients.admit(context.channel(), client.getAddress(), limit)) {
                     begin(context, bytes);
@@ -126,7 +131,7 @@ final class ProxyHeaderReader extends SweepableHandler {
         loop.removeFromSweep(this);
         Channel channel = context.channel();
         if (wait == Wait.FOR_A_WHILE) {
-            // A TCP session reads after it has an endpoint.
+            // Pause reading now that the header is done. The TCP session resumes it once it has an endpoint.
             channel.config().setAutoRead(false);
         }
         if (wait != Wait.NOT) {
@@ -149,7 +154,8 @@ final class ProxyHeaderReader extends SweepableHandler {
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent && !done) {
             if (listener.forParents() && !parser.begun()) {
-                // A parent has only tried the port. The application need not see that.
+                // Close without connecting to the application. A parent load balancer that disconnects without sending
+                // anything was only checking that the port is open.
                 context.close();
                 return;
             }
@@ -219,7 +225,10 @@ final class ProxyHeaderReader extends SweepableHandler {
         }
     }
 
-    /** Without a wait, the session has begun and counts the connection. */
+    /**
+     * Returns the client's channel, or null if the TCP session started without waiting for the PROXY header. Such a
+     * session reports the channel itself, so returning it here would count it twice.
+     */
     @Override
     public @Nullable Channel clientChannel() {
         ChannelHandlerContext present = ctx;

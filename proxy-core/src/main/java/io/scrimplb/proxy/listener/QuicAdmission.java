@@ -12,10 +12,13 @@ import io.scrimplb.proxy.transport.Loop;
 import java.net.InetAddress;
 import java.util.List;
 
-/** Holds QUIC connections to the same limits as {@link ConnectionInitializer} those of TCP. */
+/** Applies the same limits to QUIC connections that {@link ConnectionInitializer} applies to TCP connections. */
 record QuicAdmission(ClientLimit clients, ProxyContext context, ListenerHandle listener)
         implements Http3Port.Admission {
-    /** Creates the service of a listener's UDP port. Here, so that no class of HTTP/3 is loaded before. */
+    /**
+     * Creates the HTTP/3 service for a listener. This factory lives here so that HTTP/3 classes are loaded only when
+     * needed.
+     */
     static DatagramService port(
             List<LoopResources> resources, ClientLimit clients, ProxyContext context, ListenerHandle listener) {
         return new Http3Port(

@@ -1,6 +1,6 @@
 /**
- * Accepts client connections: opens and closes listening sockets, limits the number of connections, and adds the handlers of
- * each one for the PROXY header, TLS, HTTP or TCP.
+ * Accepts client connections. This package opens and closes listening sockets and limits the number of connections. It
+ * also gives each connection the handlers that it needs: PROXY header, TLS, HTTP or TCP.
  */
 @NullMarked
 package io.scrimplb.proxy.listener;

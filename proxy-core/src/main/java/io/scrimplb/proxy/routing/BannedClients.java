@@ -9,11 +9,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says who is banned. A client whose own address is known loses its connections. One that a trusted proxy
- * names gets 403 for each request. Trusted proxies and parents are never banned, because each brings many clients. Any thread.
+ * Determines which clients are banned. Thread-safe.
  *
- * <p>A certificate authority validates from addresses that nobody knows, and block lists often contain them. So while a challenge is open,
- * a banned client may connect to HTTP listeners. It gets the answer to the challenge, and nothing else.
+ * <p>A banned client is normally disconnected. If its address is known only from a trusted proxy's HTTP headers, each
+ * of its requests receives a 403 instead. Trusted proxies and parent load balancers are never banned, because they
+ * carry many clients.
+ *
+ * <p>While an ACME challenge is pending, banned clients may connect to HTTP listeners, but only to fetch the challenge
+ * response. This is needed because CAs validate domains from unpublished addresses, which often appear on block lists.
  */
 public final class BannedClients {
     private final Supplier<Snapshot> snapshots;
@@ -23,12 +26,12 @@ public final class BannedClients {
         this.snapshots = snapshots;
     }
 
-    /** @param banned runs on event loops; null if nobody is banned */
+    /** @param banned the predicate, which runs on event loops, or null if no client is banned */
     public void use(@Nullable Predicate<InetAddress> banned) {
         list = banned;
     }
 
-    /** Whether an address is banned, and is no trusted proxy. */
+    /** Returns whether an address is banned. Trusted proxies are exempt. */
     public boolean contains(InetAddress client) {
         Predicate<InetAddress> banned = list;
         return banned != null
@@ -40,21 +43,24 @@ public final class BannedClients {
         return list == null;
     }
 
-    /** Whether a challenge is open, so that banned clients may connect to HTTP listeners. */
+    /**
+     * Returns whether a certificate challenge is pending, in which case banned clients may connect to HTTP listeners.
+     */
     public boolean isValidating() {
         return snapshots.get().certificates().hasChallenges();
     }
 
     /**
-     * The reply to a request of a banned client; null for other requests.
+     * Returns the reply for a request from a banned client, or null if the client is not banned.
      *
-     * @param forwarded the client that a trusted proxy names; null if the peer is the client
+     * @param forwarded the client address reported by a trusted proxy, or null if the peer is the client
      */
     public @Nullable LocalReply reply(ParsedRequest request, @Nullable InetAddress forwarded, InetAddress peer) {
         if (list == null) {
             return null;
         }
-        // At other times a banned peer has no connection.
+        // Check a directly connected client only while a certificate challenge is pending. At other times, banned
+        // clients are rejected when they connect.
         boolean banned =
                 forwarded != null ? contains(forwarded) : isValidating() && !request.fromParent() && contains(peer);
         if (!banned) {

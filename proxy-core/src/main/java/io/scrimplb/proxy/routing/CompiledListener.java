@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An HTTP listener in a snapshot: what happens to its connections and requests. Immutable. */
+/** The compiled routes and filters of an HTTP listener in a snapshot. Immutable. */
 public final class CompiledListener {
     private static final byte[] NO_HOST = {};
     private static final byte[] ROOT = {'/'};
@@ -24,9 +24,9 @@ public final class CompiledListener {
     private final @Nullable FilterChain filters;
 
     /**
-     * @param passthroughs hosts whose TLS connections are not decrypted; paths have no meaning. Null if there are none
-     * @param certificates also answer challenges
-     * @param first filters that come before all others
+     * @param passthroughs the hosts that use TLS passthrough, or null if there are none; paths are ignored
+     * @param certificates supplies the responses to certificate challenges
+     * @param first filters that run before all other filters
      */
     public CompiledListener(
             HttpListenerSpec spec,
@@ -62,16 +62,16 @@ public final class CompiledListener {
         return routes;
     }
 
-    /** Applied to every request before it is routed. */
+    /** Returns the filters that run on every request before routing. */
     public @Nullable FilterChain filters() {
         return filters;
     }
 
     /**
-     * The upstream for a TLS connection that is relayed without being decrypted; null if it has to be decrypted. A host in the
-     * routes wins if it matches more closely.
+     * Returns the TLS passthrough upstream for a host, or null if the connection must be decrypted. An ordinary route
+     * takes precedence if its host is more specific.
      *
-     * @param host as named by the client; null if it names none
+     * @param host the server name sent by the client, or null
      */
     @Nullable
     Upstream passthrough(@Nullable String host) {

@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps hosts to their paths. Exact names and wildcards are in one table. A host is read from its end, which gives the hash of
- * each suffix on the way, so a name with many labels needs one pass. Ignores case. Immutable.
+ * An immutable, case-insensitive map from hosts to their path routes, holding both exact names and wildcards. A host is
+ * hashed from right to left, which yields the hash of every suffix in a single pass.
  */
 final class HostIndex {
     static final HostIndex EMPTY = new HostIndex(NameHashTable.empty(HostIndex::backwards), 0);
@@ -26,9 +26,10 @@ final class HostIndex {
     }
 
     /**
-     * Copies this index with some changes.
+     * Returns a copy with the given changes.
      *
-     * @param changes by name in lower case, {@code .example.com} for {@code *.example.com}; null removes a host
+     * @param changes the new routes by lower-case host, with {@code *.example.com} written as {@code .example.com}; a
+     *     null value removes the host
      */
     HostIndex with(Map<String, @Nullable PathIndex> changes) {
         int count = wildcards;
@@ -66,7 +67,8 @@ final class HostIndex {
                 found = longer == null ? found : longer;
             }
         }
-        // A host must not begin with a dot, although it would look like the key of a wildcard.
+        // Skip the exact lookup for an invalid host such as ".example.com". It would otherwise match "*.example.com",
+        // which is stored under that key.
         if (hostLength == 0 || host[hostOffset] == '.') {
             return found;
         }
@@ -95,14 +97,14 @@ final class HostIndex {
         return closest;
     }
 
-    /** The paths of all names and wildcards that match a host, the closest first. */
+    /** Returns the path routes of all names and wildcards that match a host, most specific first. */
     List<PathIndex> fitting(byte[] host, int hostOffset, int hostLength) {
         List<PathIndex> found = new ArrayList<>();
         long state = table.start();
         for (int i = hostLength - 1; i >= 0; i--) {
             byte b = lower(host[hostOffset + i]);
             state = table.step(state, b);
-            // A host must not begin with a dot.
+            // Look up the whole host unless it starts with a dot, and each ".suffix" as a wildcard.
             if (i == 0 ? b != '.' : b == '.' && wildcards > 0) {
                 PathIndex paths = get(NameHashTable.hash(state), host, hostOffset + i, hostLength - i);
                 if (paths != null) {
@@ -114,8 +116,8 @@ final class HostIndex {
     }
 
     /**
-     * How closely the best key matches a host: {@link #EXACT}, or the length of the wildcard without its star, or -1 if none
-     * matches.
+     * Returns how specific the best match for a host is: {@link #EXACT}, the length of the wildcard without its star,
+     * or -1 if nothing matches.
      */
     int closeness(byte[] host) {
         int closest = -1;
@@ -161,7 +163,7 @@ final class HostIndex {
         byte[] backwards = new byte[name.length()];
         for (int i = 0; i < backwards.length; i++) {
             char c = name.charAt(backwards.length - 1 - i);
-            // Only ASCII is valid in a host. Other characters must not match a valid name.
+            // Replace non-ASCII characters, which the cast could otherwise turn into valid host characters.
             backwards[i] = c < 0x80 ? (byte) c : (byte) '?';
         }
         return backwards;

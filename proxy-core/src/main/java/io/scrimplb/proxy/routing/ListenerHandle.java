@@ -4,13 +4,13 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A listener as its connections know it. Outlives swaps and the listener itself. Snapshots use it as a key, by identity. Any
- * thread.
+ * Identifies a listener to its connections. It outlives snapshot swaps and the listener itself, and snapshots use it as
+ * an identity key. Thread-safe.
  */
 public final class ListenerHandle {
     /**
-     * How long snapshots keep the routes of a closed listener. Connections that were accepted just before need them: long
-     * enough for a handshake and a request head.
+     * How long snapshots retain a closed listener's routes. This gives a just-accepted connection time to complete its
+     * handshake and send a request head.
      */
     private static final long REMEMBERED_NANOS = 10_000_000_000L;
 
@@ -41,17 +41,17 @@ public final class ListenerHandle {
         return counters;
     }
 
-    /** Whether it serves the parents in a tree of load balancers, and no clients. */
+    /** Returns whether the listener serves parent load balancers instead of clients. */
     public boolean forParents() {
         return version != null;
     }
 
-    /** The version of the endpoints that parents reach here; null if it serves clients. */
+    /** Returns the endpoint version that parents reach through this listener, or null for a client-facing listener. */
     public @Nullable String version() {
         return version;
     }
 
-    /** Whether the UDP port with the listener's number serves HTTP/3 now, so that clients may be told of it. */
+    /** Returns whether HTTP/3 is currently served on the matching UDP port, and so may be advertised. */
     public boolean http3() {
         return http3;
     }

@@ -8,19 +8,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps the bytes of a name to a value without creating objects: a hash table with open addressing and linear probing. The hash
- * is computed byte by byte, so a pass over a long name gives the hash of each of its beginnings.
+ * An open-addressing hash table with linear probing that looks up names without allocating. The hash is computed byte
+ * by byte, so one pass over a name yields the hash of each prefix.
  *
- * <p>Backends choose the names, and clients choose what is looked up, so the table must resist collisions on purpose. The hash
- * is multiplied by a random number. If a name is nevertheless more than {@value #MAX_DISTANCE} slots from its place, the table
- * is built again with another random number. So no look-up takes longer than that.
+ * <p>Backends choose the keys and clients choose the lookups, so the table must resist deliberate collisions. The hash
+ * uses a random multiplier. If an entry still ends up more than {@value #MAX_DISTANCE} slots from its home slot, the
+ * table is rebuilt with a new multiplier, which bounds the lookup time.
  *
- * <p>Immutable after it was returned.
+ * <p>A table is immutable once it has been returned.
  */
 final class NameHashTable<V> {
     /**
-     * Largest distance of a name from its slot: one cache line of tags. The table is at most half full. In 1,000 tables with
-     * 32,768 names in 65,536 slots, the median was 24 and the maximum 59.
+     * Maximum number of slots between an entry and the slot that its hash selects. A lookup scans one byte per slot, so
+     * this limits the scan to the size of a cache line.
+     *
+     * <p>The limit is rarely reached, because the table is at most half full. In a test of 1,000 half-full tables with
+     * 65,536 slots each, the longest distance was typically 24 and never above 59.
      */
     static final int MAX_DISTANCE = 64;
 
@@ -104,7 +107,7 @@ final class NameHashTable<V> {
         return next.distance > MAX_DISTANCE ? next.spread() : next;
     }
 
-    /** Builds the table again with another random number and more room. */
+    /** Rebuilds the table with a new random multiplier and a larger capacity. */
     private NameHashTable<V> spread() {
         NameHashTable<V> next = this;
         while (next.distance > MAX_DISTANCE) {
@@ -139,7 +142,10 @@ final class NameHashTable<V> {
         size++;
     }
 
-    /** Uses the upper bits, because the lower ones determine the slot. Never {@link #EMPTY}. */
+    /**
+     * Returns a tag from the upper bits of a hash, since the lower bits select the slot. The tag is never {@link
+     * #EMPTY}.
+     */
     private static byte tag(int hash) {
         return (byte) (hash >>> 24 | 1);
     }
@@ -157,22 +163,22 @@ final class NameHashTable<V> {
         return start;
     }
 
-    /** State after one more byte. */
+    /** Returns the hash state after consuming one more byte. */
     long step(long state, byte b) {
         return (state ^ b) * multiplier;
     }
 
     /** Hash of the bytes so far. */
     static int hash(long state) {
-        // The upper half, because the low bits of a product depend only on the low bits of its factors.
+        // Use the upper 32 bits, because multiplication mixes them better than the lower bits.
         return (int) (state >>> 32);
     }
 
     /**
-     * Finds the names with a given hash: nearly always none or one.
+     * Finds the next entry with the given hash. There is rarely more than one.
      *
-     * @param from 0 for the first call, then the last result plus 1
-     * @return distance of the next name from its slot, or -1
+     * @param from 0 for the first call, then the previous result plus 1
+     * @return the entry's probe distance, or -1 if there are no more entries
      */
     int next(int hash, int from) {
         byte tag = tag(hash);
@@ -189,12 +195,12 @@ final class NameHashTable<V> {
         return -1;
     }
 
-    /** The entry at a distance that {@link #next} returned. */
+    /** Returns the entry at the given probe distance, which must be a result of {@link #next}. */
     Entry<V> entry(int hash, int away) {
         return Objects.requireNonNull(entries[(hash + away) & mask]);
     }
 
-    /** Looks up a name given as a string, to compile changes. */
+    /** Looks up a name given as a string. Used when compiling changes. */
     @Nullable
     V get(String name) {
         int slot = slot(name);
@@ -225,7 +231,7 @@ final class NameHashTable<V> {
         return size;
     }
 
-    /** Largest distance of a name from its slot. */
+    /** Returns the longest probe distance in the table. */
     int distance() {
         return distance;
     }

@@ -14,7 +14,10 @@ interface PathIndex {
         return match(path, offset, length, EXACT_CASE);
     }
 
-    /** @param ignoresCase selects the routes whose prefixes also match in another ASCII case. Of equally long prefixes, the exact one wins */
+    /**
+     * @param ignoresCase selects the routes whose prefixes match regardless of ASCII case; among prefixes of equal
+     *     length, an exact match wins
+     */
     @Nullable
     Route match(byte[] path, int offset, int length, Predicate<Route> ignoresCase);
 
@@ -22,15 +25,15 @@ interface PathIndex {
     int size();
 
     /**
-     * Returns an upper bound for the length in bytes of the prefixes that start with {@code beginning}, or 0 if there
-     * are none. Case is ignored, and {@code beginning} must be in lower case.
+     * Finds the path prefixes that start with {@code beginning}, ignoring case, and returns an upper bound on their
+     * length in bytes. Returns 0 if there are none. The argument must be in lower case.
      */
     int reach(byte[] beginning);
 
-    /** The length in bytes of the longest prefix that the rewrite of any route removes from a path or puts in front of it. */
+    /** Returns the length in bytes of the longest prefix that any route's rewrite removes or adds. */
     int rewriteReach();
 
-    /** The routes, each once. */
+    /** Returns the distinct routes. */
     Collection<Route> routes();
 
     /** The routes by prefix. A prefix has no trailing slash, except {@code /} itself. */

@@ -14,11 +14,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Up to {@link #MOST} prefixes, compared one by one, the longest first. Nearly every host has so few. A linked list has fewer
- * objects than a table, and each object of a rarely used host is a cache miss.
+ * A linked list of up to {@link #MOST} prefixes, searched longest first. This is enough for almost every host. A list
+ * needs fewer objects than a hash table, which means fewer cache misses for rarely used hosts.
  */
 final class PathList implements PathIndex {
-    /** Number of prefixes up to which comparing is as fast as a look-up at each slash. */
+    /** Up to this many prefixes, a linear search is as fast as a hash lookup at each slash. */
     static final int MOST = 8;
 
     private static final byte[] ROOT = {};
@@ -33,7 +33,7 @@ final class PathList implements PathIndex {
         this.shorter = shorter;
     }
 
-    /** @param byPrefix at least one */
+    /** @param byPrefix the routes, which must not be empty */
     static PathList of(Map<String, Route> byPrefix) {
         List<Map.Entry<String, Route>> sorted = new ArrayList<>(byPrefix.entrySet());
         sorted.sort(Comparator.comparingInt(
@@ -71,7 +71,7 @@ final class PathList implements PathIndex {
         return inOtherCase == null ? null : inOtherCase.route;
     }
 
-    /** Whether a path begins with the whole segments of a prefix, in any ASCII case. */
+    /** Returns whether a path starts with a prefix that ends at a segment boundary, ignoring ASCII case. */
     static boolean matchesIgnoringCase(byte[] prefix, byte[] path, int offset, int length) {
         int size = prefix.length;
         if (size > length) {

@@ -16,16 +16,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Many prefixes of one host, for example with one for each application. Needs one pass over the path, with a look-up at each
+ * A hash table for a host that has many path prefixes. Matching makes one pass over the path, with a lookup at each
  * slash.
  */
 final class PathTable implements PathIndex {
-    /** Maps a prefix in lower case to the routes for all its spellings. There is nearly always just one. */
+    /**
+     * The routes, keyed by lower-cased path prefix. Prefixes that differ only in case share a key, but nearly every key
+     * has just one route.
+     */
     private final NameHashTable<PathList> table;
 
     private final List<Route> routes;
     private final int size;
-    /** Length of the longest prefix in bytes. Nothing after it is read. */
+    /** Length of the longest prefix in bytes. Matching stops at this position in the path. */
     private final int longest;
 
     /** The keys of the table, in order. */

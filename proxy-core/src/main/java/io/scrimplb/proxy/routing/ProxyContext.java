@@ -9,7 +9,7 @@ import io.scrimplb.proxy.upstream.EndpointTrials;
 import java.time.Duration;
 import java.util.function.Supplier;
 
-/** What all connections of a proxy share. Any thread. */
+/** The state shared by all connections of a proxy. Thread-safe. */
 public final class ProxyContext {
 
     private static final int BEGUN = 0;
@@ -28,9 +28,7 @@ public final class ProxyContext {
     private final long firstRequestNanos;
     private volatile long lastRequestNanos;
 
-    /**
-     * @param patience how long a connection that has to close waits for a request that may be on its way
-     */
+    /** @param patience how long a draining connection waits for a request that may already be in transit */
     public ProxyContext(Supplier<Snapshot> snapshots, AccessLog accessLog, int loops, Duration patience) {
         this.snapshots = snapshots;
         this.accessLog = accessLog;
@@ -46,12 +44,12 @@ public final class ProxyContext {
         return snapshots.get();
     }
 
-    /** Whether the snapshot may be out of date, so that new requests and TCP sessions have to wait. */
+    /** Returns whether the routes may be out of date. While they are, new requests and TCP sessions have to wait. */
     public boolean routesExpired(long nowNanos) {
         return nowNanos - routesExpireNanos >= 0;
     }
 
-    /** @param nanos as {@link System#nanoTime()} */
+    /** @param nanos the expiry time, as a {@link System#nanoTime()} value */
     public void expireRoutesAt(long nanos) {
         routesExpireNanos = nanos;
     }
@@ -60,7 +58,7 @@ public final class ProxyContext {
         return accessLog;
     }
 
-    /** Counts errors that belong to no application. */
+    /** Returns the counters for errors that do not belong to any application. */
     public ApplicationCounters unattributed() {
         return unattributed;
     }
@@ -69,12 +67,12 @@ public final class ProxyContext {
         return bans;
     }
 
-    /** The endpoints that have to be tried in the background. */
+    /** Returns the registry of endpoints that need background probes. */
     public EndpointTrials trials() {
         return trials;
     }
 
-    /** An exchange or a TCP session began on this loop. */
+    /** Counts the start of an exchange or TCP session on the given loop. */
     public void begun(int loop) {
         activity.add(loop, BEGUN, 1);
     }
@@ -89,7 +87,9 @@ public final class ProxyContext {
         return (int) Math.max(0, activity.sum(BEGUN) - ended);
     }
 
-    /** Whether the proxy is stopping: exchanges in progress are completed, and connections accept no further ones. */
+    /**
+     * Returns whether the proxy is shutting down, so that it finishes requests in progress but accepts no new requests.
+     */
     public boolean draining() {
         return draining;
     }
@@ -100,9 +100,9 @@ public final class ProxyContext {
     }
 
     /**
-     * From now on all client connections close as soon as nothing is in flight.
+     * Starts draining, so that each client connection closes once it has nothing in flight.
      *
-     * @param hurry whether used connections that are idle close at once
+     * @param hurry whether idle keep-alive connections are closed immediately
      */
     public void drain(boolean hurry) {
         lastRequestNanos = hurry ? 0 : firstRequestNanos;
@@ -110,22 +110,22 @@ public final class ProxyContext {
     }
 
     /**
-     * How long a new connection that has to close waits for its first request. The client is about to send it and cannot know
-     * that it is too late.
+     * Returns how long a new connection waits for its first request while draining. The client does not know about the
+     * drain and is about to send the request.
      */
     public long firstRequestNanos() {
         return firstRequestNanos;
     }
 
     /**
-     * How long a used connection that has to close waits for one more request. The client may have sent it already, and
-     * it would be lost.
+     * Returns how long an idle keep-alive connection stays open while draining. Closing it at once would lose a request
+     * that is already in transit.
      */
     public long lastRequestNanos() {
         return lastRequestNanos;
     }
 
-    /** Who may connect to the listeners for parents. */
+    /** Returns the networks that may connect to the listeners for parents. */
     public TrustedNetworks parents() {
         return parents;
     }

@@ -6,26 +6,26 @@ import io.scrimplb.proxy.upstream.Upstream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happens to a matched request. Everything is an object, so a request looks up nothing by name.
+ * Describes how a matched request is handled. It holds direct references, so no name lookups are needed per request.
  *
- * @param filters applied before the request goes to the upstream; null if there are none, so that this costs nothing
- * @param upstream chooses the endpoint
- * @param counters count the request
- * @param plain as {@link io.scrimplb.proxy.spec.RouteSpec#plain}
+ * @param filters the filters that run before forwarding, or null if there are none
+ * @param upstream the upstream that selects the endpoint
+ * @param counters the request counters
+ * @param plain see {@link io.scrimplb.proxy.spec.RouteSpec#plain}
  */
 public record Route(@Nullable FilterChain filters, Upstream upstream, RequestCounters counters, boolean plain) {
 
-    /** A route that does not exempt its requests from a redirect. */
+    /** Creates a route that is subject to the listener's HTTPS redirect. */
     public Route(@Nullable FilterChain filters, Upstream upstream, RequestCounters counters) {
         this(filters, upstream, counters, false);
     }
 
-    /** Whether one of its filters decides who may use the application. */
+    /** Returns whether any of the route's filters controls access. */
     public boolean decidesAccess() {
         return filters != null && filters.decidesAccess();
     }
 
-    /** The same route without the redirect to https. */
+    /** Returns a copy that is exempt from the HTTPS redirect. */
     public Route asPlain() {
         return new Route(filters, upstream, counters, true);
     }

@@ -20,9 +20,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes of one listener. Exact hosts win over wildcards, longer wildcards over shorter ones, and any of them over the
- * default. Within a host the longest path prefix wins. If no path of a host matches, the next host that matches is tried.
- * Immutable; any thread.
+ * The immutable routes of one listener. Exact hosts take precedence over wildcards, longer wildcards over shorter
+ * wildcards, and all of them over the default host. Within a host, the longest path prefix wins. If none of a host's
+ * paths match, the next matching host is tried.
  */
 public final class RouteTable {
     private static final String ANY_HOST = "*";
@@ -34,8 +34,9 @@ public final class RouteTable {
     private final int size;
 
     /**
-     * Whether a route for a path other than {@code /} has ever restricted access in this table or one that it was
-     * copied from. While this is false, {@link #mayResembleProtectedPath} returns at once.
+     * False only if no route, apart from those for {@code /}, has access control. In that case {@link
+     * #mayResembleProtectedPath} can skip its check. Once true, the flag stays true in copies of the table, even if the
+     * protected routes are removed.
      */
     private final boolean mayProtectPaths;
 
@@ -58,11 +59,11 @@ public final class RouteTable {
     }
 
     /**
-     * Copies this table with some changes.
+     * Returns a copy with the given changes.
      *
-     * @param changes all routes of each changed host, by path prefix. Hosts are in lower case, as in a route. An empty map
-     *     removes the host. Hosts with the same map object share one compiled form
-     * @param alike further hosts, each with a host of this table that has the same routes; they share one compiled form
+     * @param changes the complete routes, by path prefix, of each changed lower-case host. An empty map removes the
+     *     host, and hosts with the same map instance share one compiled form
+     * @param alike maps additional hosts to an existing host with identical routes, whose compiled form they reuse
      */
     public RouteTable with(Map<String, Map<String, Route>> changes, Map<String, String> alike) {
         Map<String, @Nullable PathIndex> named = new HashMap<>();
@@ -91,7 +92,7 @@ public final class RouteTable {
         return new RouteTable(named.isEmpty() ? hosts : hosts.with(named), any, unrouted, count, protects);
     }
 
-    /** Selects one host for each compiled form. */
+    /** Returns one representative of each group of hosts that share a compiled form. */
     public Set<String> distinct(Iterable<String> hosts) {
         Set<PathIndex> forms = Collections.newSetFromMap(new IdentityHashMap<>());
         Set<String> distinct = new HashSet<>();
@@ -104,7 +105,11 @@ public final class RouteTable {
         return distinct;
     }
 
-    /** The routes of a host, each once. The host is written as in a route spec. */
+    /**
+     * Returns the distinct routes of a host.
+     *
+     * @param host the host as written in a route spec, such as {@code *.example.com}
+     */
     public Collection<Route> routes(String host) {
         PathIndex paths = paths(host);
         return paths == null ? List.of() : paths.routes();
@@ -152,7 +157,10 @@ public final class RouteTable {
                 : match(head, ROOT, 0, ROOT.length, PathIndex.EXACT_CASE);
     }
 
-    /** Finds the route for the host of a request and another path, in which each character stands for a byte. */
+    /**
+     * Finds the route for the request's host, using {@code path} instead of the request's own path. Each character of
+     * {@code path} represents one byte.
+     */
     public @Nullable Route match(RequestHead head, String path) {
         return match(head, path, PathIndex.EXACT_CASE);
     }
@@ -171,8 +179,9 @@ public final class RouteTable {
     }
 
     /**
-     * Returns whether the path of a request may belong to a different, access-controlled route if its case is ignored
-     * or an {@linkplain RequestPath#aliases alias} is used. Allocates nothing for a plain path without aliases.
+     * Returns whether the request's path might match a different, access-controlled route if case were ignored, or if
+     * {@linkplain RequestPath#aliases another name for the same resource} were used. Allocates nothing for an
+     * unambiguous path that has no other names.
      */
     public boolean mayResembleProtectedPath(RequestHead head) {
         if (!mayProtectPaths || !head.hasPath() || !isDivided(head)) {
@@ -190,10 +199,10 @@ public final class RouteTable {
     }
 
     /**
-     * Returns the {@linkplain RequestPath#reach reach} that is needed to compare {@code path} with the routes for the
-     * request's host, and with the prefixes of their rewrites.
+     * Returns how many leading bytes of {@code path} matter when it is matched against the routes and rewrites of the
+     * request's host. See {@link RequestPath#reach}.
      *
-     * @param directory is put in front of the path when the routes are looked up; may be empty
+     * @param directory a prefix to put in front of the path for the route lookup; may be empty
      */
     public int reach(RequestHead head, String directory, RequestPath path) {
         byte[] beginning = (directory + path.beginning()).getBytes(StandardCharsets.ISO_8859_1);
@@ -210,7 +219,7 @@ public final class RouteTable {
         return reach;
     }
 
-    /** The length in bytes of the longest prefix that a route for the host of a request removes from a path or puts in front of it. */
+    /** Returns the length in bytes of the longest prefix that any rewrite on the request's host removes or adds. */
     public int rewriteReach(RequestHead head) {
         int reach = 0;
         for (PathIndex paths : fitting(head.bytes, head.hostStart, head.hostEnd - head.hostStart)) {
@@ -220,9 +229,10 @@ public final class RouteTable {
     }
 
     /**
-     * All routes whose host matches, for people. {@link #match} takes the first one whose path matches too.
+     * Lists all routes for a host in order of precedence, for display. {@link #match} selects the first whose path also
+     * matches.
      *
-     * @param host name without a port
+     * @param host the host name without a port
      */
     public List<ListedRoute> list(String host) {
         String name = host.toLowerCase(Locale.ROOT);
@@ -259,7 +269,10 @@ public final class RouteTable {
         return paths != null && (paths.size() > 1 || paths.match(ROOT, 0, ROOT.length) == null);
     }
 
-    /** Whether the host of a request {@linkplain #isDivided is divided}, and one of its routes may decide about access. Allocates nothing. */
+    /**
+     * Returns whether the request's host {@linkplain #isDivided is divided by path} and may have an access-controlled
+     * route. Allocates nothing.
+     */
     public boolean mayHaveProtectedPart(RequestHead head) {
         if (!isDivided(head)) {
             return false;
@@ -269,9 +282,9 @@ public final class RouteTable {
     }
 
     /**
-     * Whether a route that can get requests for a host needs a client certificate.
+     * Returns whether any route reachable for a host requires a client certificate.
      *
-     * @param host the name in a TLS handshake; empty for none
+     * @param host the TLS server name, or empty if there is none
      */
     public boolean needsClientCertificate(String host) {
         byte[] name = host.getBytes(StandardCharsets.US_ASCII);
@@ -280,7 +293,7 @@ public final class RouteTable {
                 route -> route.filters() != null && route.filters().needsClientCertificate(host));
     }
 
-    /** Whether a route that can get requests for the host of a request passes a test. */
+    /** Returns whether any route reachable for the request's host satisfies the predicate. */
     public boolean anyRoute(RequestHead head, Predicate<Route> test) {
         return anyRoute(fitting(head.bytes, head.hostStart, head.hostEnd - head.hostStart), test);
     }
@@ -309,17 +322,17 @@ public final class RouteTable {
     }
 
     /**
-     * How closely the best host of this table matches. An exact name is best, a longer wildcard is better than a shorter one,
-     * and any is better than {@code *}. The number is only for comparison.
+     * Returns a score for this table's best match for {@code host}. An exact name scores highest, followed by wildcards
+     * from longest to shortest, and finally {@code *}. Scores are only meaningful relative to each other.
      *
-     * @return -1 if none matches
+     * @return the score, or -1 if nothing matches
      */
     int closeness(byte[] host) {
         int closest = hosts.closeness(host);
         return closest < 0 && anyHost != null ? 0 : closest;
     }
 
-    /** Counts requests without a route. */
+    /** Returns the counters for requests that match no route. */
     public RequestCounters unrouted() {
         return unrouted;
     }
@@ -330,10 +343,10 @@ public final class RouteTable {
     }
 
     /**
-     * A route as people know it. Routing uses a compiled form without these texts.
+     * A route with its host and path as text, for display. The compiled form does not keep these strings.
      *
-     * @param host as in a route spec
-     * @param pathPrefix without a trailing slash, except {@code /}
+     * @param host the host as in a route spec
+     * @param pathPrefix the prefix, which has no trailing slash unless it is {@code /}
      */
     public record ListedRoute(String host, String pathPrefix, Route route) {
         /** Whether the prefix matches a normalised path. */

@@ -29,7 +29,7 @@ public final class Snapshot {
     private final Duration connectTimeout;
     private final ProxyTrust trust;
 
-    /** Timeouts in nanoseconds, see {@link TimeoutSpec}, and the minimum rate of clients, see {@link LimitSpec}. */
+    /** The timeouts from {@link TimeoutSpec} in nanoseconds, and the minimum client rate from {@link LimitSpec}. */
     public record Deadlines(
             long clientHeader,
             long clientIdle,
@@ -81,7 +81,7 @@ public final class Snapshot {
         return revision;
     }
 
-    /** An HTTP listener; null after it was closed. */
+    /** Returns a compiled HTTP listener, or null if it has been closed. */
     public @Nullable CompiledListener http(ListenerHandle listener) {
         return http.get(listener);
     }
@@ -93,10 +93,14 @@ public final class Snapshot {
     }
 
     /**
-     * The routes by which this load balancer's own clients reach an application at the host of a request. A listener for parents leads to
-     * one application only, so it does not show which other routes protect the same program.
+     * Finds the route table with the access rules to check for a request from a parent load balancer.
      *
-     * @return null, without any allocation, if the host has no {@linkplain RouteTable#mayHaveProtectedPart protected part}
+     * <p>A listener for parents has the routes of only one application. However, a second application may point to the
+     * same server and restrict a path such as {@code /admin}. To reveal such rules, this method returns the table that
+     * would route the request if it came from an ordinary client.
+     *
+     * @return the table, or null (without allocating) if the host has no {@linkplain RouteTable#mayHaveProtectedPart
+     *     access-controlled part}
      */
     public @Nullable RouteTable protectedRoutesAround(Route ofParents, RequestHead head) {
         for (RouteTable routes : ofClients) {
@@ -136,10 +140,10 @@ public final class Snapshot {
     }
 
     /**
-     * The upstream for a TLS connection that is relayed without being decrypted; null if it has to be decrypted. A host in the
-     * listener's routes wins if it matches more closely.
+     * Returns the TLS passthrough upstream for a host, or null if the connection must be decrypted. An ordinary route
+     * takes precedence if its host is more specific.
      *
-     * @param host as named by the client; null if it names none
+     * @param host the server name sent by the client, or null
      */
     public @Nullable Upstream passthrough(ListenerHandle listener, @Nullable String host) {
         CompiledListener compiled = http.get(listener);
@@ -158,7 +162,7 @@ public final class Snapshot {
         return deadlines;
     }
 
-    /** The deadlines with the timeouts of an application. */
+    /** Returns the timeouts with the application's overrides applied. */
     public Deadlines deadlines(Upstream upstream) {
         EndpointTimeouts own = upstream.health().timeouts();
         if (own.firstByte().isEmpty() && own.tunnelIdle().isEmpty()) {
@@ -185,7 +189,10 @@ public final class Snapshot {
         return trust.forwarding();
     }
 
-    /** Whose forwarding headers count at a listener. One for parents has checked its peers when they connected. */
+    /**
+     * Returns the networks whose forwarding headers are trusted on a listener. On a listener reserved for parent load
+     * balancers, every peer is trusted, because anyone else is rejected on connecting.
+     */
     public TrustedNetworks trusted(ListenerHandle listener) {
         return listener.forParents() ? TrustedNetworks.ALL : trusted();
     }

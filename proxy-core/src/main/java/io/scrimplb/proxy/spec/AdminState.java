@@ -1,15 +1,18 @@
 package io.scrimplb.proxy.spec;
 
-/** What the operator of the load balancer decided about an endpoint. Later ones are stronger. */
+/** The state that an operator has set for an endpoint, from least to most restrictive. */
 public enum AdminState {
-    /** It gets requests. */
+    /** The endpoint receives requests normally. */
     ENABLED,
-    /** It gets no new requests, and finishes those in flight. Health checks go on, because it may be needed again soon. */
+    /**
+     * The endpoint finishes its requests but receives no new requests. Health checks continue, because it may be needed
+     * again soon.
+     */
     DRAINING,
-    /** It gets no new requests and no health checks, and finishes those in flight. */
+    /** The endpoint finishes its requests but receives no new requests or health checks. */
     DISABLED;
 
-    /** The stronger one of two decisions. */
+    /** Returns the more restrictive of the two states. */
     public AdminState or(AdminState other) {
         return compareTo(other) < 0 ? other : this;
     }

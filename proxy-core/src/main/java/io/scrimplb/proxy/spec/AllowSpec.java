@@ -3,9 +3,9 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Lets only some clients use an application. Others get 403.
+ * Restricts an application to clients in the given networks. Other clients receive a 403.
  *
- * @param networks in CIDR form, or single addresses
+ * @param networks CIDR ranges or single addresses
  */
 public record AllowSpec(List<String> networks) implements FilterSpec {
     public AllowSpec {

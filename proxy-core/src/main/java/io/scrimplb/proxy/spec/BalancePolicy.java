@@ -2,7 +2,9 @@ package io.scrimplb.proxy.spec;
 
 import java.util.List;
 
-/** How a balancer chooses among the endpoints of an upstream. The balancer of each policy tells the source of its algorithm. */
+/**
+ * A policy for selecting among an upstream's endpoints. Each policy's balancer class cites the source of its algorithm.
+ */
 public sealed interface BalancePolicy {
     BalancePolicy ROUND_ROBIN = new RoundRobin();
     BalancePolicy P2C = new TwoChoices();
@@ -21,7 +23,7 @@ public sealed interface BalancePolicy {
     /** The name in configurations and announcements, such as {@code round-robin}. */
     String name();
 
-    /** One after another, in proportion to their weights. */
+    /** Selects endpoints in turn, in proportion to their weights. */
     record RoundRobin() implements BalancePolicy {
         @Override
         public String name() {
@@ -29,7 +31,7 @@ public sealed interface BalancePolicy {
         }
     }
 
-    /** Any, with a probability in proportion to its weight. */
+    /** Selects a random endpoint, with a probability proportional to its weight. */
     record RandomChoice() implements BalancePolicy {
         @Override
         public String name() {
@@ -37,7 +39,7 @@ public sealed interface BalancePolicy {
         }
     }
 
-    /** The one with the fewest requests and sessions in flight relative to its weight. */
+    /** Selects the endpoint with the fewest requests and sessions in flight relative to its weight. */
     record LeastConnections() implements BalancePolicy {
         @Override
         public String name() {
@@ -45,7 +47,7 @@ public sealed interface BalancePolicy {
         }
     }
 
-    /** One after another, unless a random second one is clearly less loaded or quicker. */
+    /** Selects endpoints in turn, unless a second, random endpoint is clearly faster or less loaded. */
     record TwoChoices() implements BalancePolicy {
         @Override
         public String name() {
@@ -53,7 +55,7 @@ public sealed interface BalancePolicy {
         }
     }
 
-    /** The one that answers soonest, near ones first. */
+    /** Selects the endpoint expected to respond soonest, which favours nearby endpoints. */
     record Latency() implements BalancePolicy {
         @Override
         public String name() {
@@ -61,7 +63,7 @@ public sealed interface BalancePolicy {
         }
     }
 
-    /** Requests with the same key go to the same one. */
+    /** Sends requests with the same key to the same endpoint. */
     record Hash(HashKey key) implements BalancePolicy {
         @Override
         public String name() {
@@ -70,12 +72,12 @@ public sealed interface BalancePolicy {
     }
 
     /**
-     * A client stays at its endpoint by a cookie.
+     * Uses a cookie to keep each client on the same endpoint.
      *
-     * @param first chooses the endpoint of a new client
+     * @param first the policy that selects the endpoint for a new client
      */
     record Sticky(BalancePolicy first, CookieSpec cookie) implements BalancePolicy {
-        /** With the default cookie. */
+        /** Creates a sticky policy with the default cookie. */
         public Sticky(BalancePolicy first) {
             this(first, CookieSpec.DEFAULT);
         }
@@ -87,9 +89,9 @@ public sealed interface BalancePolicy {
     }
 
     /**
-     * The one whose free CPU and memory fit the request best.
+     * Selects the endpoint whose free CPU and memory best fit the request.
      *
-     * @param costs the first one that applies to a request counts; {@link RequestCost#DEFAULT} if none does
+     * @param costs the request costs; the first match is used, or {@link RequestCost#DEFAULT} if none matches
      */
     record DominantResource(List<RequestCost> costs) implements BalancePolicy {
         public DominantResource {

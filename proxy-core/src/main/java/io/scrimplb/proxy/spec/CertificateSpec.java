@@ -5,13 +5,13 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * A certificate for TLS listeners. It is chosen by the names in its first certificate. An exact name wins over a wildcard.
- * Among certificates with the same type of key, an earlier one in the spec wins over a later one. Clients that name no host or
- * an unknown one get the first certificate of the spec.
+ * A server certificate for TLS listeners, selected by the names in its leaf certificate. An exact name takes precedence
+ * over a wildcard. Among certificates with the same key type, the earlier in the spec wins. Clients that send an
+ * unknown server name, or none, receive the first certificate in the spec.
  *
- * @param name for problems and the status, such as the path of its file
- * @param chain the server's certificate, then the intermediate ones; not empty
- * @param key the private key of the first certificate, RSA or EC; never shown
+ * @param name a label for error messages and the status, such as the file path
+ * @param chain the leaf certificate followed by any intermediates; must not be empty
+ * @param key the leaf's RSA or EC private key, which is never displayed
  */
 public record CertificateSpec(String name, List<X509Certificate> chain, PrivateKey key) {
     public CertificateSpec {

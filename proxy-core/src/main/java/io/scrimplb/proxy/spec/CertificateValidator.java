@@ -21,7 +21,10 @@ public final class CertificateValidator {
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
     private static final int MAX_NAME_LENGTH = 253;
-    /** A star may only replace the whole first label, before at least two others (RFC 6125, 6.4.3). */
+    /**
+     * Matches a host name. A wildcard may only replace the entire first label, and must be followed by another label
+     * (RFC 6125, 6.4.3).
+     */
     private static final Pattern NAME = Pattern.compile(
             "(\\*\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?|[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)(\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*");
 
@@ -51,7 +54,7 @@ public final class CertificateValidator {
                 : "the key does not match the first certificate in the chain";
     }
 
-    /** Whether the certificate belongs to the key. */
+    /** Returns whether the private key matches the certificate. */
     private static boolean fits(X509Certificate leaf, PrivateKey key, String algorithm) {
         try {
             byte[] probe = leaf.getSerialNumber().toByteArray();
@@ -60,7 +63,8 @@ public final class CertificateValidator {
             signer.update(probe);
             byte[] signed = signer.sign();
             Signature verifier = Signature.getInstance(algorithm);
-            // Uses the key instead of the certificate, whose allowed purposes only matter to clients.
+            // Pass the public key rather than the certificate. Given a certificate, Java would also enforce its key
+            // usage extension, which has no bearing on whether the two keys match.
             verifier.initVerify(leaf.getPublicKey());
             verifier.update(probe);
             return verifier.verify(signed);
@@ -70,8 +74,8 @@ public final class CertificateValidator {
     }
 
     /**
-     * The host names of a certificate, in lower case: its alternative names, or the common name if there are none, as in very
-     * old certificates. Skips names that no client can ask for.
+     * Returns a certificate's host names in lower case. These are its subject alternative names or, for very old
+     * certificates without any, its common name. Invalid names are skipped.
      */
     public static Set<String> names(X509Certificate leaf) {
         Set<String> names = new LinkedHashSet<>();
@@ -79,7 +83,8 @@ public final class CertificateValidator {
         try {
             alternatives = leaf.getSubjectAlternativeNames();
         } catch (CertificateParsingException e) {
-            // The names exist but cannot be read.
+            // Return no names if the subject alternative names are malformed. The common name is used only when they
+            // are absent.
             return names;
         }
         if (alternatives == null) {
@@ -109,7 +114,7 @@ public final class CertificateValidator {
             if (alternatives == null || !bare.matches("[0-9.]+|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*")) {
                 return false;
             }
-            // Only a literal, so no name is looked up.
+            // The address is a literal, so this does no DNS lookup.
             InetAddress wanted = InetAddress.getByName(bare);
             for (List<?> alternative : alternatives) {
                 if (Integer.valueOf(IP_ADDRESS).equals(alternative.get(0))

@@ -14,8 +14,8 @@ public sealed interface ChallengeSpec {
     record Http(String token, String content) implements ChallengeSpec {}
 
     /**
-     * A certificate that every TLS listener shows to a client that names this host and offers only the protocol {@code
-     * acme-tls/1} (RFC 8737).
+     * A TLS-ALPN-01 challenge (RFC 8737). Every TLS listener presents the given certificate to a client that asks for
+     * this host and offers only the protocol {@code acme-tls/1}.
      *
      * @param host exact name; converted to lower case
      */

@@ -4,19 +4,23 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * Lets only clients with a certificate use an application (mutual TLS). Others get 403. The TLS handshake for a host with such a filter
- * asks for a certificate, and the filter judges each request.
+ * Requires a client certificate (mutual TLS), and rejects other clients with a 403. The certificate is requested in the
+ * TLS handshake and checked on every request.
  *
- * @param authorities at least one. The certificate of a client must be signed by one of them, or be among them
+ * @param authorities the trusted certificates, at least one; a client's certificate must be in this list or be signed
+ *     by an entry in it
  */
 public record ClientCertificateSpec(List<X509Certificate> authorities) implements FilterSpec {
-    /** The subject of the client's certificate, as RFC 4514 writes it, in ASCII. */
+    /** The header that carries the client certificate's subject, as ASCII in RFC 4514 format. */
     public static final String SUBJECT_HEADER = "X-Client-Subject";
 
-    /** The client's certificate (RFC 9440, 2.2). */
+    /** The header that carries the client certificate (RFC 9440, 2.2). */
     public static final String CERTIFICATE_HEADER = "Client-Cert";
 
-    /** Is never sent, but an application that knows RFC 9440 would believe it. */
+    /**
+     * The header for a client's certificate chain. The proxy never sets it, but removes it from requests, because an
+     * application that implements RFC 9440 would trust a forged value.
+     */
     public static final String CHAIN_HEADER = "Client-Cert-Chain";
 
     public ClientCertificateSpec {
@@ -28,7 +32,10 @@ public record ClientCertificateSpec(List<X509Certificate> authorities) implement
         return Protection.ACCESS;
     }
 
-    /** It refuses them, because it sees no certificate in them. */
+    /**
+     * Returns true, so that a connection relayed without parsing, such as raw TCP, cannot bypass this filter. The proxy
+     * sees no client certificate on such a connection, so the filter always rejects it.
+     */
     @Override
     public boolean judgesConnections() {
         return true;

@@ -3,16 +3,15 @@ package io.scrimplb.proxy.spec;
 /**
  * Compresses responses with zstd or gzip for clients that accept it.
  *
- * @param on false keeps the response as it is, whatever other filters of the request say
- * @param tenant applications with the same text have one share of the memory and processor time for compression. Empty for the
- *     operator, who may use all of it
+ * @param on false disables compression, even if another filter enables it
+ * @param tenant the tenant whose memory and CPU budget is charged; empty for the operator, who may use the whole budget
  */
 public record CompressSpec(boolean on, String tenant) implements FilterSpec {
 
     public static final CompressSpec ON = new CompressSpec(true, "");
     public static final CompressSpec OFF = new CompressSpec(false, "");
 
-    /** The same filter with the share of a tenant. */
+    /** Returns a copy that uses the given tenant's budget. */
     public CompressSpec of(String otherTenant) {
         return new CompressSpec(on, otherTenant);
     }

@@ -6,16 +6,19 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Which requests a filter is meant for. All parts that are not empty must fit, and one value of each. It sees the request as the client sent
- * it, whatever earlier filters have changed; see {@link ConditionalSpec} for rewritten paths.
+ * Selects the requests to which a filter applies. A request must match at least one value of every non-empty component.
+ * Conditions see the request as the client sent it, without other filters' changes; see {@link ConditionalSpec} for
+ * rewritten paths.
  *
- * @param domains as the host of a {@link RouteSpec}
- * @param paths prefixes of whole segments, as in a {@link RouteSpec}
- * @param exactPaths whole paths, in the same form
- * @param suffixes such as {@code .php}. One fits if any segment of the path ends with it; in {@code unless}, only the last one counts
- * @param methods in upper case. {@code GET} covers {@code HEAD}
- * @param clients networks in CIDR form, or single addresses
- * @param headers values by name. Each header must have one of its values; a {@code *} at the end stands for any rest
+ * @param domains host patterns, as in a {@link RouteSpec}
+ * @param paths path prefixes of whole segments, as in a {@link RouteSpec}
+ * @param exactPaths complete paths, in the same format
+ * @param suffixes suffixes such as {@code .php}, which may match any path segment; in {@code unless}, only the last
+ *     segment is matched
+ * @param methods upper-case methods; {@code GET} includes {@code HEAD}
+ * @param clients CIDR ranges or single addresses
+ * @param headers the accepted values of each header, all of which must match; a trailing {@code *} makes a value a
+ *     prefix
  */
 public record Condition(
         List<String> domains,
@@ -25,7 +28,7 @@ public record Condition(
         List<String> methods,
         List<String> clients,
         Map<String, List<String>> headers) {
-    /** Fits all requests. */
+    /** Matches all requests. */
     public static final Condition ALWAYS =
             new Condition(List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of());
 
@@ -40,12 +43,15 @@ public record Condition(
         headers = headers.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(headers));
     }
 
-    /** Whether it looks at the path in any way. */
+    /** Returns whether the condition depends on the path. */
     public boolean readsPath() {
         return !paths.isEmpty() || !exactPaths.isEmpty() || !suffixes.isEmpty();
     }
 
-    /** Whether it needs more than the client and the host. It then never fits a connection whose bytes are not read. */
+    /**
+     * Returns whether the condition tests the path, method or headers. Such a condition never matches a connection that
+     * is relayed without parsing, such as raw TCP.
+     */
     public boolean needsHttp() {
         return readsPath() || !methods.isEmpty() || !headers.isEmpty();
     }

@@ -4,22 +4,35 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * A filter for some requests. Doubts count in favour of protection: if the filter {@linkplain #protection protects}, {@code when} ignores case
- * and a slash at the end. {@code unless} never does. A path that programs read in different ways gets 400 if that would decide.
+ * Applies a filter only to matching requests.
  *
- * <p>A filter that protects also applies if the conditions select the path after a {@link RewriteSpec}, or the {@linkplain LocalContent
- * file} that answers. An OPTIONS request that {@code unless} exempts from access control only by its method is forwarded without its query,
- * and its client gets only the status and the CORS headers of the response.
+ * <p>If the filter {@linkplain #protection protects the application}, these rules keep clients from bypassing it:
  *
- * @param unless the filter is skipped if any of these fits
- * @param filter must not be conditional itself
+ * <ul>
+ * <li>{@code when} ignores case and a trailing slash, whereas {@code unless} matches strictly.
+ * <li>An ambiguous path is rejected with 400 if only some of its interpretations match.
+ * <li>The filter also applies if the conditions match the path produced by a {@link RewriteSpec}, or the {@linkplain
+ * LocalContent file} that is served.
+ * </ul>
+ *
+ * <p>{@code unless} may exempt the OPTIONS method from access control to allow CORS preflights. If a request passes for
+ * that reason alone, its query is removed, and the client receives only the status and CORS headers.
+ *
+ * @param unless the filter is skipped if any of these conditions matches
+ * @param filter the filter, which must not itself be conditional
  */
 public record ConditionalSpec(Condition when, List<Condition> unless, FilterSpec filter) implements FilterSpec {
     public ConditionalSpec {
         unless = List.copyOf(unless);
     }
 
-    /** Headers that it replaces only sometimes cannot be trusted, so the filter as a whole is the protection. */
+    /**
+     * Returns {@code ACCESS} if the wrapped filter replaces request headers, and otherwise the wrapped filter's own
+     * protection.
+     *
+     * <p>An application may trust a header because the proxy replaces it. A client that evaded the conditions could
+     * forge that header, so they must be enforced as strictly as access control.
+     */
     @Override
     public Protection protection() {
         return filter.replacedHeaders().isEmpty() ? filter.protection() : Protection.ACCESS;

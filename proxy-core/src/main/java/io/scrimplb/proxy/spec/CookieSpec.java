@@ -6,13 +6,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The cookie that keeps a client at its endpoint (RFC 6265, 4.1). The constructor throws {@link IllegalArgumentException} for a text that
- * a cookie cannot contain.
+ * The settings of the sticky session cookie (RFC 6265, 4.1). The constructor throws {@link IllegalArgumentException} if
+ * a value contains invalid characters.
  *
- * @param name empty for {@code scrimp-} and the application's name
- * @param domain empty for only the host of the request
- * @param maxAge empty to keep it until the browser closes
- * @param secure empty to set it for clients that use TLS, and where browsers demand it
+ * @param name the cookie name; defaults to {@code scrimp-} followed by the application name
+ * @param domain the domain; if empty, the cookie applies only to the requested host
+ * @param maxAge the lifetime; if empty, the cookie lasts until the browser closes
+ * @param secure whether to set {@code Secure}; by default, it is set for TLS clients and where browsers require it
  */
 public record CookieSpec(
         Optional<String> name,
@@ -22,13 +22,13 @@ public record CookieSpec(
         SameSite sameSite,
         Optional<Boolean> secure,
         boolean httpOnly) {
-    /** What name, path and domain may consist of. */
+    /** The pattern that the name, path and domain must match. */
     public static final Pattern TEXT = Pattern.compile("[A-Za-z0-9._~%/-]{1,256}");
 
     public static final CookieSpec DEFAULT = new CookieSpec(
             Optional.empty(), "/", Optional.empty(), Optional.empty(), SameSite.LAX, Optional.empty(), true);
 
-    /** Whether browsers send it with requests that other sites cause. */
+    /** Controls whether browsers send the cookie with cross-site requests. */
     public enum SameSite {
         LAX,
         STRICT,
@@ -43,7 +43,7 @@ public record CookieSpec(
         }
     }
 
-    /** What follows the value in {@code Set-Cookie}, without {@code Secure}. */
+    /** Returns the {@code Set-Cookie} attributes, except {@code Secure}. */
     public String attributes() {
         String site = switch (sameSite) {
             case LAX -> "Lax";
@@ -55,7 +55,7 @@ public record CookieSpec(
                 + "; SameSite=" + site;
     }
 
-    /** Whether it gets the attribute {@code Secure}, for a client with or without TLS. */
+    /** Returns whether to set the {@code Secure} attribute, given whether the client uses TLS. */
     public boolean isSecure(boolean tls) {
         return secure.orElse(tls || sameSite == SameSite.NONE);
     }

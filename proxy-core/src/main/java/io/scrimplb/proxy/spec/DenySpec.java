@@ -3,9 +3,9 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Keeps some clients from an application. They get 403.
+ * Rejects clients in the given networks with a 403.
  *
- * @param networks in CIDR form, or single addresses
+ * @param networks CIDR ranges or single addresses
  */
 public record DenySpec(List<String> networks) implements FilterSpec {
     public DenySpec {

@@ -4,21 +4,21 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * One address of an upstream. Upstream, address and member are its identity: while they stay the same, its state, such as the
- * number of requests in flight, survives a swap.
+ * One address of an upstream. An endpoint is identified by its upstream, address and member. While these are unchanged,
+ * its state, such as the number of requests in flight, survives a swap.
  *
- * @param member id of the member that offers it, or {@link #STATIC_MEMBER}
- * @param address resolved address of the application
- * @param weight share of the requests relative to other endpoints, 0 to 1000. With 0 it only serves clients that have its cookie
- * @param suspected whether the cluster suspects that the member is gone. The endpoint is then used only if there is no
- *     other one, and by its sessions
- * @param leaving whether the member is about to leave. The endpoint is then used only if there is no other one
- * @param state what the operator decided about it
- * @param version of the application there, for {@link SplitSpec}; empty if it has none
- * @param child what is behind it if it is another load balancer; empty for an application
- * @param check its own health check; empty for that of the upstream
- * @param name by which its member tells it from its other endpoints of the upstream; may be empty
- * @param content the directory or Unix socket behind it; empty for an application that listens on the port itself
+ * @param member the ID of the member that offers the endpoint, or {@link #STATIC_MEMBER}
+ * @param address the application's resolved address
+ * @param weight the relative share of requests, from 0 to 1000; with 0, only clients with its sticky cookie are served
+ * @param suspected whether the cluster suspects that the member has failed; the endpoint is then used only for existing
+ *     sessions or as a last resort
+ * @param leaving whether the member is about to leave; the endpoint is then used only as a last resort
+ * @param state the state set by the operator
+ * @param version the application version, used by {@link SplitSpec}; may be empty
+ * @param child describes the child load balancer at this address; empty for an application
+ * @param check a health check that overrides the upstream's check
+ * @param name distinguishes the endpoint from its member's other endpoints in the upstream; may be empty
+ * @param content the directory or Unix socket behind the endpoint; empty if the application listens on the port itself
  */
 public record EndpointSpec(
         String member,
@@ -32,10 +32,13 @@ public record EndpointSpec(
         Optional<HealthCheckSpec> check,
         String name,
         Optional<LocalContent> content) {
-    /** The member of endpoints that the load balancer's own configuration names. */
+    /** The member ID of endpoints defined in the load balancer's own configuration. */
     public static final String STATIC_MEMBER = "static";
 
-    /** The name of an endpoint whose member has stopped the application on purpose. It is held, whatever the member reports. */
+    /**
+     * The name of a placeholder endpoint for a deliberately stopped application. No request is ever sent to an endpoint
+     * with this name, whatever its member reports.
+     */
     public static final String STOPPED = "[stopped]";
 
     /** An endpoint without a name. */
@@ -52,7 +55,7 @@ public record EndpointSpec(
         this(member, address, weight, suspected, leaving, state, version, child, check, "", Optional.empty());
     }
 
-    /** An endpoint that is the application itself. */
+    /** Creates an endpoint for an application rather than a child load balancer. */
     public EndpointSpec(
             String member,
             InetSocketAddress address,
@@ -69,7 +72,7 @@ public record EndpointSpec(
         this(STATIC_MEMBER, address, 100, false);
     }
 
-    /** An enabled endpoint whose member stays. */
+    /** Creates an enabled endpoint whose member is not leaving. */
     public EndpointSpec(String member, InetSocketAddress address, int weight, boolean suspected) {
         this(member, address, weight, suspected, false, AdminState.ENABLED, "");
     }

@@ -5,8 +5,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The timeouts of one application towards its endpoints. They replace those of the {@link TimeoutSpec}, which explains them and applies
- * where one is empty.
+ * An application's overrides for the endpoint timeouts described in {@link TimeoutSpec}. An empty value means that the
+ * proxy's timeout applies.
  */
 public record EndpointTimeouts(
         Optional<Duration> connect, Optional<Duration> firstByte, Optional<Duration> tunnelIdle) {
@@ -14,7 +14,7 @@ public record EndpointTimeouts(
     public static final EndpointTimeouts NONE =
             new EndpointTimeouts(Optional.empty(), Optional.empty(), Optional.empty());
 
-    /** @throws IllegalArgumentException if one is not positive */
+    /** @throws IllegalArgumentException if a timeout is not positive */
     public EndpointTimeouts {
         if (Stream.of(connect, firstByte, tunnelIdle)
                 .flatMap(Optional::stream)

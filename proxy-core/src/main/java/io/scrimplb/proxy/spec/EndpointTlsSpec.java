@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How to verify the certificates of endpoints.
+ * Specifies how endpoint certificates are verified.
  *
- * @param authorities trusted certificate authorities; empty for those of the JDK
- * @param serverName the name to ask for (SNI), which the certificate must contain; empty for the endpoint's IP address,
- *     without SNI
- * @param insecure whether to accept any certificate. Anybody on the way can then read and change everything
+ * @param authorities the trusted CAs; empty to use the JDK's trust store
+ * @param serverName the SNI name, which the certificate must contain; empty to verify the endpoint's IP address and
+ *     send no SNI
+ * @param insecure whether to accept any certificate, which lets an attacker on the network read and modify the traffic
  */
 public record EndpointTlsSpec(List<X509Certificate> authorities, Optional<String> serverName, boolean insecure) {
     /** Verifies the endpoint's IP address with the JDK's authorities. */

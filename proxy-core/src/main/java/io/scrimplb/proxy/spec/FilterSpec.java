@@ -4,16 +4,16 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * What a route does with requests and responses besides forwarding them: a record of this package, or any {@code RequestFilter} or {@code
- * Responder}. Other implementations are not valid. A filter keeps its state over a swap if its spec stays equal.
+ * The configuration of a filter on a route. It must be a record from this package, a {@code RequestFilter} or a {@code
+ * Responder}. A filter keeps its state across a swap if its spec is unchanged.
  */
 public interface FilterSpec {
     /** The kind of protection that a filter gives its application. */
     enum Protection {
         NONE,
-        /** It limits what clients may send. */
+        /** The filter limits what clients may send. */
         LIMIT,
-        /** It decides who may use the application, which must get no request without it. */
+        /** The filter controls access, so no request may reach the application without passing it. */
         ACCESS
     }
 
@@ -21,12 +21,15 @@ public interface FilterSpec {
         return Protection.NONE;
     }
 
-    /** Whether an application may rely on it, because it has a {@link #protection} or {@linkplain #replacedHeaders replaces headers}. */
+    /**
+     * Returns whether an application's security may depend on this filter, because it provides {@link #protection} or
+     * {@linkplain #replacedHeaders replaces headers}.
+     */
     default boolean protects() {
         return protection() != Protection.NONE || !replacedHeaders().isEmpty();
     }
 
-    /** Whether it also works for connections whose bytes are not read, as with raw TCP. */
+    /** Returns whether the filter also works on connections that are relayed without being parsed, such as raw TCP. */
     default boolean judgesConnections() {
         return false;
     }
@@ -41,7 +44,10 @@ public interface FilterSpec {
         return change.apply(this);
     }
 
-    /** Names of the request headers that it sets or removes, so that the application may trust them. */
+    /**
+     * Returns the names of the request headers that this filter sets or removes, and that the application may therefore
+     * trust.
+     */
     default List<String> replacedHeaders() {
         return List.of();
     }

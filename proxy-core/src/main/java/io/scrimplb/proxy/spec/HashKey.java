@@ -1,9 +1,9 @@
 package io.scrimplb.proxy.spec;
 
 /**
- * The part of a request that decides where it goes. Requests without it go anywhere.
+ * The part of a request that is hashed to select an endpoint. A request that lacks it may go to any endpoint.
  *
- * @param name of the header field or cookie; empty for the others
+ * @param name the header or cookie name; empty for other sources
  */
 public record HashKey(Source source, String name) {
     /** The client's address. */
@@ -11,7 +11,7 @@ public record HashKey(Source source, String name) {
 
     /** What is hashed. */
     public enum Source {
-        /** The client's address. The only one that raw TCP has. */
+        /** The client's address, which is the only source available for raw TCP. */
         CLIENT,
         HEADER,
         COOKIE,

@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Changes to the header of a message, by name. Removes first, then sets, then adds.
+ * The header changes for a message, applied in the order remove, set, add.
  *
- * @param set replaces all lines with this name by one
- * @param add adds a line
- * @param remove removes all lines with this name
+ * @param set headers whose existing values are replaced
+ * @param add headers that are added to any existing values
+ * @param remove the names of headers to remove
  */
 public record HeaderEditSpec(Map<String, String> set, Map<String, String> add, List<String> remove) {
     public static final HeaderEditSpec NONE = new HeaderEditSpec(Map.of(), Map.of(), List.of());
 
     public HeaderEditSpec {
-        // In the order of the file.
+        // Preserve the order from the configuration file.
         set = Collections.unmodifiableMap(new LinkedHashMap<>(set));
         add = Collections.unmodifiableMap(new LinkedHashMap<>(add));
         remove = List.copyOf(remove);

@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A check that the proxy sends to every endpoint of an upstream at regular intervals.
+ * A health check that the proxy periodically sends to every endpoint of an upstream.
  *
- * @param path path of a GET request, which may have a query. Empty to only connect, which is all that is done with {@link
- *     EndpointProtocol#RAW}
- * @param host the request's Host header; empty for that of the {@link SiteSpec}, or else the endpoint's address
- * @param expectedStatus status codes that are a success
- * @param interval time between two checks of an endpoint, positive; each one varies by up to a tenth
- * @param timeout time limit of one check, positive
- * @param up successes in a row after which an unhealthy endpoint is used again, at least 1
- * @param down failures in a row after which an endpoint is unhealthy, at least 1
+ * @param path the path and optional query of a GET request; if empty, or with {@link EndpointProtocol#RAW}, the check
+ *     only connects
+ * @param host the Host header; defaults to the host of the {@link SiteSpec}, or else the endpoint's address
+ * @param expectedStatus the status codes that count as success
+ * @param interval the positive time between checks, to which up to 10% jitter is applied
+ * @param timeout the positive time limit for one check
+ * @param up the number of consecutive successes that make an endpoint healthy, at least 1
+ * @param down the number of consecutive failures that make an endpoint unhealthy, at least 1
  */
 public record HealthCheckSpec(
         Optional<String> path,
@@ -33,7 +33,7 @@ public record HealthCheckSpec(
         this(Optional.of(path), Optional.empty(), List.of(StatusRange.SUCCESS), interval, timeout, up, down);
     }
 
-    /** The same check with another interval. */
+    /** Returns a copy with a different interval. */
     public HealthCheckSpec every(Duration other) {
         return new HealthCheckSpec(path, host, expectedStatus, other, timeout, up, down);
     }

@@ -4,15 +4,16 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How the proxy learns which endpoints of an upstream are fit for requests.
+ * Specifies how the proxy detects and handles failing endpoints in an upstream.
  *
- * @param check regular checks; empty for none
- * @param maxEjectedPercent largest part of the endpoints that is ejected because of failed requests, 0 to 100; 0 for never
- * @param slowStart time in which an endpoint that joins two or more others comes to its full share of requests; 0 for at once
- * @param retryTimeout time without a response after which an idempotent request goes to another endpoint; empty for never
- * @param site what checks tell the application
- * @param timeouts how long to wait for an endpoint
- * @param reuse which requests may take an HTTP/1.1 connection that has served another request
+ * @param check the periodic health check, if any
+ * @param maxEjectedPercent the maximum percentage of endpoints ejected for failed requests, from 0 (never eject) to 100
+ * @param slowStart the ramp-up time for an endpoint that joins at least two others; 0 to disable
+ * @param retryTimeout how long an idempotent request waits for a response before it is retried on another endpoint;
+ *     empty to disable
+ * @param site the public address that health checks report to the application
+ * @param timeouts the endpoint timeouts
+ * @param reuse which requests may reuse an HTTP/1.1 connection
  */
 public record HealthSpec(
         Optional<HealthCheckSpec> check,
@@ -22,24 +23,29 @@ public record HealthSpec(
         SiteSpec site,
         EndpointTimeouts timeouts,
         Reuse reuse) {
-    /** Which requests may take an HTTP/1.1 connection that has served another request. */
+    /** Specifies which requests may reuse an HTTP/1.1 connection. */
     public enum Reuse {
         ALWAYS,
 
         /**
-         * In clear text, only requests that can be repeated. An endpoint that stops without notice closes its idle connections, while a
-         * request may be on its way. A new connection is refused instead, and the request goes to another endpoint.
+         * A request may reuse a plaintext connection only if the request is safe to retry. All other requests open a
+         * new connection.
+         *
+         * <p>This helps when an endpoint stops abruptly. On a reused connection, the proxy cannot tell whether the
+         * request was processed. A new connection is simply refused, so the request can safely go to another endpoint.
          */
         IF_REPEATABLE,
 
-        /** Every connection ends after one request, for endpoints that cannot be trusted to keep messages apart. */
+        /**
+         * Each connection serves one request. Use this for endpoints that do not reliably respect message boundaries.
+         */
         NEVER
     }
 
-    /** No checks; up to half of the endpoints may be ejected; full share after 30 s. */
+    /** No health checks, ejection of up to half of the endpoints, and a slow start of 30 seconds. */
     public static final HealthSpec DEFAULT = new HealthSpec(Optional.empty(), 50, Duration.ofSeconds(30));
 
-    /** With the timeouts of the proxy. */
+    /** Creates a spec that uses the proxy's timeouts. */
     public HealthSpec(
             Optional<HealthCheckSpec> check,
             int maxEjectedPercent,
@@ -49,7 +55,7 @@ public record HealthSpec(
         this(check, maxEjectedPercent, slowStart, retryTimeout, site, EndpointTimeouts.NONE, Reuse.ALWAYS);
     }
 
-    /** Without a timeout for retries, and for an unknown site. */
+    /** Creates a spec with no retry timeout and an unknown site. */
     public HealthSpec(Optional<HealthCheckSpec> check, int maxEjectedPercent, Duration slowStart) {
         this(check, maxEjectedPercent, slowStart, Optional.empty(), SiteSpec.UNKNOWN);
     }

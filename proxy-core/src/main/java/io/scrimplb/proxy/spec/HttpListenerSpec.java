@@ -8,8 +8,9 @@ import java.util.OptionalInt;
  * A listener for HTTP connections, which are routed by host and path.
  *
  * @param tls whether connections use TLS, with the certificates and passthroughs of {@link TlsSpec}
- * @param redirectPort port of the https listener to which requests are redirected; empty for none. Such a listener still
- *     answers challenges, and serves its {@linkplain RouteSpec#plain plain} routes
+ * @param redirectPort the port of the HTTPS listener to which requests are redirected; empty for no redirect. A
+ *     redirecting listener still answers ACME challenges, and serves routes that are {@linkplain RouteSpec#plain exempt
+ *     from the redirect}
  */
 public record HttpListenerSpec(
         String name, InetSocketAddress address, boolean tls, OptionalInt redirectPort, Optional<String> forParents)

@@ -3,15 +3,18 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Who may tell applications who the user is. The proxy removes the well-known identity headers, such as {@code Remote-User}, and those that
- * override the path, such as {@code X-Original-URL}, from every request before any filter sees it. Filters may set them afterwards.
+ * Specifies who may send identity headers, such as {@code Remote-User}, to applications. Before any filter runs, the
+ * proxy removes the well-known identity headers, as well as path override headers such as {@code X-Original-URL}.
+ * Filters may set them afterwards.
  *
- * @param headers names of further identity headers to remove
- * @param proxies networks in CIDR form whose requests keep all these headers. Being a {@linkplain ProxySpec#trustedProxies trusted proxy}
- *     is not enough, because most proxies pass on what their clients send
+ * <p>By default, they are removed even from the requests of a {@linkplain ProxySpec#trustedProxies trusted proxy},
+ * because most proxies would pass on a header that a client has forged.
+ *
+ * @param headers additional identity headers to remove
+ * @param proxies the CIDR ranges whose requests keep these headers
  */
 public record IdentitySpec(List<String> headers, List<String> proxies) {
-    /** Only the well-known headers, and no proxy may send them. */
+    /** Removes only the well-known identity headers. No proxy is allowed to supply them. */
     public static final IdentitySpec DEFAULT = new IdentitySpec(List.of(), List.of());
 
     public IdentitySpec {

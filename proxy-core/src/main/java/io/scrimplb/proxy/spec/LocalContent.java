@@ -5,21 +5,28 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory, Unix socket or child load balancer behind an endpoint. The proxy needs it to apply protection to the path that really
- * answers a request.
+ * Describes the directory, Unix socket or child load balancer behind an endpoint.
  *
- * @param id equal for all endpoints of a machine that lead to the same program, although their ports differ
- * @param substitutes the files that may answer in place of the requested path: names of index files, and the fallback, which begins with
- *     a slash. Empty for a socket and for a child
- * @param rewrites present for a child at which, or below which, some requests end up at another path, because of a rewrite, an index
- *     file or a fallback
+ * <p>An endpoint may serve a different path than the one requested, such as {@code /docs/index.html} for {@code
+ * /docs/}. This description lets the proxy apply access control to the path that is actually served.
+ *
+ * @param id identifies the program behind the endpoint; endpoints on one machine that lead to the same program share
+ *     the ID
+ * @param substitutes the names of the index files, and the path of the fallback file (which starts with a slash); empty
+ *     unless the endpoint is a directory
+ * @param rewrites present if the endpoint is a child load balancer and it, or anything behind it, may change a
+ *     request's path
  */
 public record LocalContent(String id, List<String> substitutes, Optional<Rewrites> rewrites) {
     /**
-     * With the value {@link #QUESTION}, this request header asks which substitutes would answer the request. The endpoint replies with 204,
-     * and names the percent-encoded path of each substitute in a line of the same header, or {@link #NO_SUBSTITUTE}. A child names the
-     * result of its rewrite in addition to the answer of its own endpoint. Any other value lists the only substitutes that may be used,
-     * separated by spaces.
+     * The header that controls substitute paths. A substitute is a path that an endpoint serves in place of the
+     * requested path, such as an index file.
+     *
+     * <p>To discover the substitutes for a request, the proxy sends the value {@link #QUESTION}. The endpoint replies
+     * with 204 and repeats this header for each percent-encoded substitute, or sends {@link #NO_SUBSTITUTE}. A child
+     * load balancer lists both its own rewritten path and its endpoint's substitutes.
+     *
+     * <p>To restrict the substitutes, the proxy sends the permitted paths, separated by spaces.
      */
     public static final String FILE_HEADER = "Scrimp-File";
 
@@ -27,7 +34,7 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
     public static final String NO_SUBSTITUTE = "none";
 
     /**
-     * The path prefixes that a child and the levels below it replace for one application.
+     * The path prefix rewrites that a child load balancer and the levels below it apply for one application.
      *
      * @param complete false if there are further replacements that are not listed
      */
@@ -38,9 +45,10 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
     }
 
     /**
-     * The replacement of one path prefix by another. Both are written as in the configuration.
+     * A rewrite that replaces one path prefix with another. Both prefixes are written as in the configuration.
      *
-     * @param ofAllPaths whether it moves the whole application, and not only the paths that a condition selects
+     * @param ofAllPaths true if the rewrite applies to the whole application, false if a condition restricts it to some
+     *     paths
      */
     public record Replacement(String from, String to, boolean ofAllPaths) {}
 
@@ -48,15 +56,19 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
         substitutes = List.copyOf(substitutes);
     }
 
-    /** Whether a request may end up at another path than the one that was sent. Such an endpoint must obey {@link #FILE_HEADER}. */
+    /**
+     * Returns whether a request may be served from a path other than the requested path. Such an endpoint must honour
+     * {@link #FILE_HEADER}.
+     */
     public boolean mayChangePath() {
         return !substitutes.isEmpty() || rewrites.isPresent();
     }
 
     /**
-     * Whether a request may be answered by a substitute.
+     * Returns whether an endpoint may serve the given path, such as an index file, in place of the requested path.
      *
-     * @param header the request's {@link #FILE_HEADER}; null if it has none
+     * @param header the request's {@link #FILE_HEADER}, which lists the permitted paths; null if there is no
+     *     restriction
      * @param substitute a percent-encoded path, or {@link #NO_SUBSTITUTE}
      */
     public static boolean allows(@Nullable String header, String substitute) {

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Closes an application for a while. Its requests get 503.
+ * Puts an application into maintenance mode, in which requests receive a 503.
  *
- * @param message one sentence for the client's user; empty for a common one
- * @param until when it ends by itself; empty for never
- * @param allowed networks whose clients may still use the application, in CIDR form, or single addresses
+ * @param message one sentence for the end user; empty for the default message
+ * @param until when maintenance ends automatically; empty for no end time
+ * @param allowed the CIDR ranges or single addresses that may still use the application
  */
 public record MaintenanceSpec(String message, Optional<Instant> until, List<String> allowed) implements FilterSpec {
     public MaintenanceSpec {

@@ -3,20 +3,26 @@ package io.scrimplb.proxy.spec;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the path prefixes of routes. Requests that a mistaken prefix misses go to another route, past the filters of this one. */
+/**
+ * Validates the path prefixes of routes. A mistyped prefix is dangerous, because the intended requests would take
+ * another route and bypass this route's filters.
+ */
 public final class PathPrefix {
-    /** Where a glob, a regular expression, a parameter or a list begins. */
+    /** Matches the start of a glob, regular expression, parameter or list. */
     private static final Pattern PATTERN = Pattern.compile("\\.[*+]|[*^|{\\[<]|\\$$|(?<=/):|,/|\\((?=.*[*+?|])");
 
-    /** What stands before the path in a regular expression, or in a location of nginx. */
+    /** Matches a regular expression anchor or nginx location modifier before the path. */
     private static final Pattern MODIFIER = Pattern.compile("^[~^=* ]+(?=/)");
 
-    /** Routing uses the normalised path. */
+    /** Matches text that cannot occur in the normalised path that routing uses. */
     private static final Pattern NOT_NORMAL = Pattern.compile("//|/\\.\\.?(/|$)|[%?#;\\\\]");
 
     private PathPrefix() {}
 
-    /** What is wrong with a prefix, as the rest of a sentence that begins with it; null if it is valid. */
+    /**
+     * Returns what is wrong with a prefix, or null if it is valid. The text is worded to follow the prefix in a
+     * sentence, for example "does not start with a slash".
+     */
     public static @Nullable String fault(String path) {
         if (isPattern(path)) {
             return "is a pattern, but paths are plain prefixes; write \"" + beforePattern(path)
@@ -35,7 +41,7 @@ public final class PathPrefix {
         return PATTERN.matcher(path).find() || MODIFIER.matcher(path).find();
     }
 
-    /** The prefix with which a pattern begins: {@code /admin} for {@code ^/admin/.+}. */
+    /** Returns the literal prefix of a pattern, such as {@code /admin} for {@code ^/admin/.+}. */
     public static String beforePattern(String path) {
         String prefix = PATTERN.split(MODIFIER.matcher(path).replaceFirst(""), 2)[0].replaceFirst("/+$", "");
         return prefix.startsWith("/") ? prefix : "/";

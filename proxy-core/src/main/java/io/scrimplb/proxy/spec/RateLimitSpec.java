@@ -3,28 +3,30 @@ package io.scrimplb.proxy.spec;
 import java.time.Duration;
 
 /**
- * Limits the rate of requests of each client. More get 429 with {@code Retry-After}.
+ * Limits each client's request rate. Excess requests receive a 429 with {@code Retry-After}.
  *
- * @param requests number of requests in each period, 1 to 1,000,000
- * @param per the period, 1 s to 1 h
- * @param burst number of requests that a client may send at once after a pause, 1 to 1,000,000
- * @param header name of the request header that tells clients apart, such as an API key; empty for the client's address. Requests
- *     without the header count for their address
- * @param tenant limits with the same text keep their clients in one table, where they can displace each other. Empty for the
- *     main table
+ * <p>Clients are tracked in a table of limited size, where the clients of one limit can evict those of another. Each
+ * tenant therefore has a separate table.
+ *
+ * @param requests the number of requests per period, from 1 to 1,000,000
+ * @param per the period, from 1 s to 1 h
+ * @param burst the number of requests that an idle client may send at once, from 1 to 1,000,000
+ * @param header the request header that identifies a client, such as an API key; the client's address is used if this
+ *     is empty or the header is missing
+ * @param tenant the tenant whose table is used, or empty for the main table
  */
 public record RateLimitSpec(int requests, Duration per, int burst, String header, String tenant) implements FilterSpec {
-    /** In the main table. */
+    /** Creates a limit that uses the main table. */
     public RateLimitSpec(int requests, Duration per, int burst, String header) {
         this(requests, per, burst, header, "");
     }
 
-    /** By address, with a burst of one period. */
+    /** Creates a per-address limit whose burst equals the requests per period. */
     public RateLimitSpec(int requests, Duration per) {
         this(requests, per, requests, "");
     }
 
-    /** The same limit in the table of a tenant. */
+    /** Returns a copy that uses the given tenant's table. */
     public RateLimitSpec of(String otherTenant) {
         return new RateLimitSpec(requests, per, burst, header, otherTenant);
     }

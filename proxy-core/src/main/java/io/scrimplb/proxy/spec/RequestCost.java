@@ -3,12 +3,12 @@ package io.scrimplb.proxy.spec;
 import java.util.Optional;
 
 /**
- * What a request needs of its endpoint's machine while it runs.
+ * The resources that a running request uses on its endpoint's machine.
  *
- * @param path prefix of the paths that it applies to; empty for all
- * @param header name of a header field that the request must have; empty for any request
- * @param cores CPU cores, not negative
- * @param memoryBytes not negative
+ * @param path the path prefix to which this cost applies; empty for all paths
+ * @param header a header that the request must have; empty for any request
+ * @param cores the number of CPU cores, not negative
+ * @param memoryBytes the memory, not negative
  */
 public record RequestCost(Optional<String> path, Optional<String> header, double cores, long memoryBytes) {
     /** A tenth of a core and 8 MiB, for all requests. */

@@ -3,20 +3,22 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Changes the path or the host that the application gets, and maps {@code Location} and cookies of its response back. The route stays.
- * Wherever it stands, it comes after all other filters. Of several, the first path and the first host count.
+ * Rewrites the path or host sent to the application, and maps the response's {@code Location} and cookies back. The
+ * request is not rerouted. Rewrites always run after all other filters. If several apply, the first path and the first
+ * host win.
  *
- * @param prefixes as in a {@link RouteSpec}. The longest one that fits is replaced; without one the path stays
- * @param whole whether {@code path} replaces the whole path instead
- * @param path what takes its place, in the same form; empty to keep the path
- * @param host the header {@code Host}, also of health checks; empty to keep it
+ * @param prefixes path prefixes as in a {@link RouteSpec}; the longest match is replaced, and the path is unchanged if
+ *     none matches
+ * @param whole whether {@code path} replaces the whole path instead of a prefix
+ * @param path the replacement; empty to keep the path
+ * @param host the new {@code Host} header, also used for health checks; empty to keep the host
  */
 public record RewriteSpec(List<String> prefixes, boolean whole, String path, String host) implements FilterSpec {
     public RewriteSpec {
         prefixes = List.copyOf(prefixes);
     }
 
-    /** The same filter with these prefixes, unless it has some. */
+    /** Returns this spec if it has prefixes, otherwise a copy with the given prefixes. */
     public RewriteSpec orWith(List<String> ofRoutes) {
         return prefixes.isEmpty() ? new RewriteSpec(ofRoutes, whole, path, host) : this;
     }

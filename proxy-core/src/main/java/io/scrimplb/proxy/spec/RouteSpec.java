@@ -4,21 +4,30 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Sends requests to an upstream. An exact host wins over a wildcard, a longer wildcard over a shorter one, and any of them over
- * {@code *}. Within a host the longest path prefix wins.
+ * Routes requests to an upstream by host and path.
  *
- * @param listener name of the {@link HttpListenerSpec}
- * @param host {@code blog.example.com}, {@code *.example.com} (the star replaces one or more labels) or {@code *}. Compared
- *     without port and regardless of case; converted to lower case
- * @param pathPrefixes at least one. Each starts with {@code /} and matches whole segments of the normalised path: {@code
- *     /api} matches {@code /api} and {@code /api/x}, but not {@code /apix}. A list made by {@link List#of} is not copied, so
- *     routes with the same prefixes should share one list to save memory
- * @param upstream name of the {@link UpstreamSpec}, or {@link #NOBODY}
- * @param plain whether a listener that redirects to https serves it instead. Other routes of such a listener keep requests from
- *     plain ones, and serve those that a trusted proxy got by https
+ * <p>An exact host takes precedence over a wildcard, a longer wildcard over a shorter wildcard, and all of them over
+ * {@code *}. Host matching ignores case and the port.
+ *
+ * <p>Within a host, the longest path prefix wins. A prefix matches whole segments of the normalised path: {@code /api}
+ * matches {@code /api} and {@code /api/x}, but not {@code /apix}.
+ *
+ * <p>Routes are also matched on a listener that redirects to HTTPS. There, a request is served only if its route is
+ * {@code plain} or a trusted proxy received it over HTTPS.
+ *
+ * @param listener the name of the {@link HttpListenerSpec}
+ * @param host {@code blog.example.com}, {@code *.example.com} (the star matches one or more labels) or {@code *};
+ *     converted to lower case
+ * @param pathPrefixes one or more prefixes that start with {@code /}; a list from {@link List#of} is shared rather than
+ *     copied
+ * @param upstream the name of the {@link UpstreamSpec}, or {@link #NOBODY}
+ * @param plain whether the route is exempt from its listener's HTTPS redirect
  */
 public record RouteSpec(String listener, String host, List<String> pathPrefixes, String upstream, boolean plain) {
-    /** Used instead of an upstream: requests get 404, even if a wildcard or {@code *} matches. */
+    /**
+     * A special upstream name that makes the route respond with 404. This keeps its requests from falling through to a
+     * route with a wildcard host.
+     */
     public static final String NOBODY = "";
 
     public RouteSpec {
@@ -26,7 +35,7 @@ public record RouteSpec(String listener, String host, List<String> pathPrefixes,
         pathPrefixes = List.copyOf(pathPrefixes);
     }
 
-    /** A route that does not exempt its requests from a redirect. */
+    /** Creates a route that is subject to the listener's HTTPS redirect. */
     public RouteSpec(String listener, String host, List<String> pathPrefixes, String upstream) {
         this(listener, host, pathPrefixes, upstream, false);
     }

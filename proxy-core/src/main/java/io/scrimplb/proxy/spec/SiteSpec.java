@@ -3,10 +3,11 @@ package io.scrimplb.proxy.spec;
 import java.util.Optional;
 
 /**
- * Where clients reach an application. The proxy's own requests tell the application the same.
+ * An application's public address. The proxy also includes this address in requests that it creates itself, such as
+ * health checks.
  *
- * @param host empty if it has no domain
- * @param port of the listener
+ * @param host the domain, or empty if the application has none
+ * @param port the listener's port
  * @param secure whether clients use TLS
  */
 public record SiteSpec(Optional<String> host, int port, boolean secure) {

@@ -3,7 +3,7 @@ package io.scrimplb.proxy.spec;
 /**
  * A part of a spec that was left out, or a listener that could not be opened.
  *
- * @param name tells it from others of its kind; see {@link Kind}
+ * @param name identifies the part among other parts of the same kind; see {@link Kind}
  * @param message what is wrong, in one line
  */
 public record SpecProblem(Kind kind, String name, String message, Reason reason) {
@@ -17,23 +17,23 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
         /** The port could not be bound for any other reason. */
         PORT_NOT_BOUND
     }
-    /** The part of the spec. */
+    /** The kind of spec element that a problem concerns. */
     public enum Kind {
-        // Named as in the spec.
+        // These kinds are identified by their name in the spec.
         LISTENER("listener"),
         UPSTREAM("upstream"),
         CERTIFICATE("certificate"),
-        /** Named by its upstream. */
+        /** Identified by the upstream name. */
         HEALTH_CHECK("health check of"),
-        /** Named by its token. */
+        /** Identified by the challenge token. */
         HTTP_CHALLENGE("challenge"),
-        /** Named by its host. */
+        /** A TLS challenge, identified by its host name. */
         TLS_CHALLENGE("challenge for"),
-        // These have no name in the spec, and get a description for people.
+        // These kinds have no name in the spec, so a readable description is used.
         ENDPOINT("endpoint"),
         ROUTE("route"),
         PASSTHROUGH("passthrough of"),
-        // A spec has one of each, so the name is empty.
+        // These kinds occur once per spec, so the name is empty.
         LIMITS("limits"),
         TIMEOUTS("timeouts"),
         TRUSTED_PROXIES("trusted-proxies");
@@ -44,13 +44,13 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
             this.label = label;
         }
 
-        /** The words in front of the name in messages. */
+        /** Returns the text that precedes the name in messages. */
         public String label() {
             return label;
         }
     }
 
-    /** A part that is not valid. */
+    /** Creates a problem for an invalid part of a spec. */
     public SpecProblem(Kind kind, String name, String message) {
         this(kind, name, message, Reason.INVALID);
     }
@@ -60,17 +60,16 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
         return reason != Reason.INVALID && reason != Reason.HTTP3_UNAVAILABLE;
     }
 
-    /** Whether it is a problem of this part. */
+    /** Returns whether this problem concerns the given part. */
     public boolean concerns(Kind partKind, String partName) {
         return kind == partKind && name.equals(partName);
     }
 
-    /** Kind and name for people, such as {@code listener 8443}. */
+    /** Returns the kind and name for display, such as {@code listener 8443}. */
     public String object() {
         return name.isEmpty() ? kind.label : kind.label + " " + name;
     }
 
-    /** One line for a log. */
     @Override
     public String toString() {
         return object() + ": " + message;

@@ -34,9 +34,9 @@ public final class SpecValidator {
     private SpecValidator() {}
 
     /**
-     * Whether an upstream may have this name.
+     * Returns whether an upstream name is valid and unique.
      *
-     * @param there names of the upstreams before it
+     * @param there the names of the preceding upstreams
      */
     public static boolean upstreamName(String name, Set<String> there, List<SpecProblem> problems) {
         if (name.isEmpty()) {
@@ -76,7 +76,7 @@ public final class SpecValidator {
         return kept;
     }
 
-    /** Returns a health check of an upstream or of one of its endpoints; empty if it is invalid. */
+    /** Validates the health check of an upstream or endpoint. Returns the check if it is valid, and empty otherwise. */
     public static Optional<HealthCheckSpec> healthCheck(
             String upstream, HealthCheckSpec check, List<SpecProblem> problems) {
         String fault = fault(check);
@@ -87,7 +87,10 @@ public final class SpecValidator {
         return Optional.of(check);
     }
 
-    /** Members of the cluster choose path and host. They must not be able to add lines to the request. */
+    /**
+     * Returns an error message for an invalid health check, or null if it is valid. The path and host are copied into
+     * HTTP requests, so they are validated to keep a cluster member from injecting headers.
+     */
     private static @Nullable String fault(HealthCheckSpec check) {
         if (!check.path().map(path -> CHECKED_PATH.matcher(path).matches()).orElse(true)) {
             return "the path does not begin with a slash, or contains a character that a URL cannot contain";
@@ -233,8 +236,11 @@ public final class SpecValidator {
     }
 
     /**
-     * Whether the rest of a text is labels between dots, none of them empty or with a hyphen at an end. One announcement can have
-     * tens of thousands of names, and a regular expression took a fifth of the time to put it in force.
+     * Returns whether the text, starting at index {@code from}, consists of dot-separated labels. A label must not be
+     * empty, and must not start or end with a hyphen.
+     *
+     * <p>This check is hand-written for speed. An announcement can have tens of thousands of names, and a regular
+     * expression accounted for a fifth of its processing time.
      */
     private static boolean isName(String text, int from) {
         char before = '.';

@@ -5,35 +5,41 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How the requests of an upstream are divided among the versions of its endpoints. The upstream's policy chooses within each group.
- * Endpoints of a version that no group names get no requests.
+ * Specifies how an upstream's traffic is split between groups of application versions. The upstream's policy selects an
+ * endpoint within each group. A version that is not in any group receives no requests.
  *
- * @param groups in the order in which they take over from each other. Empty if versions do not matter
- * @param key tells clients apart, so that each stays in its group. For requests without it, the client's address counts
- * @param pin header or cookie in which a request may name the version that it wants, even one that waits; empty for none
- * @param servesElsewhere whether the serving versions may still answer another proxy. Their silence or refusal then lets no waiting group in,
- *     because it may be a broken link or a firewall. Requests wait for a later spec, unless the versions are reported as stopped
+ * <p>If the proxy cannot connect to the active versions, it normally fails over to a standby group. With {@code
+ * servesElsewhere} it does not, because the fault may lie in its own network link. Requests then wait until a new spec
+ * arrives or the active versions are reported as stopped.
+ *
+ * @param groups the groups in failover order; empty if versions do not matter
+ * @param key identifies a client, so that it stays in the same group; if a request lacks the key, the client's address
+ *     is used
+ * @param pin an optional header or cookie that lets a request select any version, including a standby version
+ * @param servesElsewhere whether another proxy may still be able to reach the active versions
  */
 public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, boolean servesElsewhere) {
-    /** All endpoints serve side by side. */
+    /** No split, so all endpoints serve regardless of their version. */
     public static final SplitSpec NONE = new SplitSpec(List.of(), HashKey.CLIENT, Optional.empty());
 
     public SplitSpec {
         groups = List.copyOf(groups);
     }
 
-    /** For a proxy that is the only one. */
+    /** Creates a split for a proxy that has no peers. */
     public SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin) {
         this(groups, key, pin, false);
     }
 
     /**
-     * Versions that serve side by side.
+     * A group of versions that serve together.
      *
-     * @param versions as in {@link EndpointSpec#version}
-     * @param percent share of the clients, 0 to 100. The first group also gets what is left. With 0, the group gets the requests that
-     *     the others cannot take
-     * @param waits whether it must not serve beside the others. It then gets requests only while no earlier group can serve at all
+     * <p>If the percentages of all groups add up to less than 100, the first group receives the rest. A group with 0%
+     * receives only requests that other groups cannot take.
+     *
+     * @param versions see {@link EndpointSpec#version}
+     * @param percent the share of clients, from 0 to 100
+     * @param waits whether this is a standby group, which receives requests only when no earlier group can serve
      */
     public record Group(Set<String> versions, int percent, boolean waits) {
         public Group {

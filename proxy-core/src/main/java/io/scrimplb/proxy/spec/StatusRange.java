@@ -1,10 +1,10 @@
 package io.scrimplb.proxy.spec;
 
 /**
- * Status codes of HTTP responses.
+ * An inclusive range of HTTP status codes.
  *
- * @param from the first one, 100 to 999
- * @param to the last one, at least {@code from}
+ * @param from the lowest code, from 100 to 999
+ * @param to the highest code, at least {@code from}
  */
 public record StatusRange(int from, int to) {
     /** Successes and redirects. */

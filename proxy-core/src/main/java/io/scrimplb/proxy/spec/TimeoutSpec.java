@@ -3,15 +3,15 @@ package io.scrimplb.proxy.spec;
 import java.time.Duration;
 
 /**
- * Timeouts for each phase. All must be positive. They are exact to half a second.
+ * The timeouts for each phase of a connection. All must be positive, and are enforced to within half a second.
  *
- * @param clientHeader from the first byte of a request head to its end; then 408
- * @param clientIdle between two requests, and without progress within one. A client that reads less than a socket buffer in
- *     this time counts as stalled
- * @param connect for connecting to an endpoint; then the next endpoint is tried
- * @param firstByte from the end of the request to the first byte of the response; then 504
- * @param tunnelIdle without data in a WebSocket or TCP session, and within a response, which may be a stream of rare events
- * @param drain for requests in progress when the proxy stops
+ * @param clientHeader the time to receive a request head, from its first byte; results in a 408
+ * @param clientIdle the idle time between requests, or without progress during a request. A client that reads less than
+ *     a socket buffer in this time counts as stalled
+ * @param connect the time to connect to an endpoint, after which the next endpoint is tried
+ * @param firstByte the time from the end of the request to the first response byte; results in a 504
+ * @param tunnelIdle the idle time in a WebSocket, a TCP session or a response body, which may be a slow event stream
+ * @param drain the time allowed for requests to finish when the proxy stops
  */
 public record TimeoutSpec(
         Duration clientHeader,
@@ -20,7 +20,7 @@ public record TimeoutSpec(
         Duration firstByte,
         Duration tunnelIdle,
         Duration drain) {
-    /** 10 s, 60 s, 3 s, 60 s, 1 h and 30 s. */
+    /** Returns the default timeouts. */
     public static TimeoutSpec defaults() {
         return new TimeoutSpec(
                 Duration.ofSeconds(10),

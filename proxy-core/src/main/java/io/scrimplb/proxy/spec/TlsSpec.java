@@ -3,13 +3,13 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Settings for TLS listeners.
+ * The settings for TLS listeners.
  *
- * @param certificates chosen by the host that the client names; the first is the default
- * @param passthroughs hosts whose connections are not decrypted
- * @param challenges of certificate authorities
- * @param http2 whether new connections of clients may use HTTP/2. Also holds for clients that start with it in clear text
- * @param http3 whether each TLS listener for clients also serves HTTP/3, on the UDP port with the same number. Only on Linux
+ * @param certificates the certificates, selected by server name; the first is the default
+ * @param passthroughs the hosts whose connections are not decrypted
+ * @param challenges the pending CA challenges
+ * @param http2 whether new client connections may use HTTP/2, including plaintext HTTP/2 with prior knowledge
+ * @param http3 whether each client-facing TLS listener also serves HTTP/3 on the same UDP port number (Linux only)
  */
 public record TlsSpec(
         List<CertificateSpec> certificates,
@@ -17,7 +17,7 @@ public record TlsSpec(
         List<ChallengeSpec> challenges,
         boolean http2,
         boolean http3) {
-    /** No certificates, passthroughs and challenges. */
+    /** A spec with no certificates, passthroughs or challenges. */
     public static final TlsSpec NONE = new TlsSpec(List.of(), List.of(), List.of());
 
     public TlsSpec {
@@ -26,7 +26,7 @@ public record TlsSpec(
         challenges = List.copyOf(challenges);
     }
 
-    /** With HTTP/2, and without HTTP/3. */
+    /** Creates a spec with HTTP/2 enabled and HTTP/3 disabled. */
     public TlsSpec(
             List<CertificateSpec> certificates, List<PassthroughSpec> passthroughs, List<ChallengeSpec> challenges) {
         this(certificates, passthroughs, challenges, true, false);

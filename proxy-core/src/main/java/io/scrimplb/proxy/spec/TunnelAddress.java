@@ -7,17 +7,19 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The address of a host that is reached through a tunnel. Its real address means nothing here: many homes have a 192.168.1.10, and all
- * hosts of one home share a public address. So it gets one from {@code 100::/64}, which no network routes (RFC 6666). Everything that
- * tells endpoints apart by their address then works as for other hosts.
+ * Creates synthetic addresses for backends that are reached through a tunnel.
  *
- * <p>A backend may also offer other hosts, such as its containers. It gives each a number, which fills bits 16 to 63 of the address. That
- * stays within {@code 100::/16}, which the IETF has reserved.
+ * <p>Endpoints are identified by address, but the real addresses of these backends are not unique. For example, many
+ * home networks contain 192.168.1.10. Each backend therefore gets an address in the unrouted range {@code 100::/64}
+ * (RFC 6666).
+ *
+ * <p>A backend may also forward to other hosts, such as its containers. Such a host uses the backend's synthetic
+ * address, with a host number in bits 16 to 63. The result stays within {@code 100::/16}, which the IETF has reserved.
  */
 public final class TunnelAddress {
     private static final long PREFIX = 0x0100_0000_0000_0000L;
 
-    /** The bits of the number of a host behind a backend. */
+    /** Mask for the number that identifies a host behind a backend. */
     private static final long HOST_BITS = 0x0000_ffff_ffff_ffffL;
 
     private TunnelAddress() {}
@@ -28,20 +30,20 @@ public final class TunnelAddress {
     }
 
     /**
-     * The address of a host behind a backend.
+     * Returns the address of a host behind a backend.
      *
-     * @param host its lower 48 bits count; 0 for the backend itself
+     * @param host the host number, of which the low 48 bits are used; 0 for the backend itself
      */
     public static InetAddress behind(InetAddress backend, long host) {
         return of(ByteBuffer.wrap(backend.getAddress()).getLong(Long.BYTES), host);
     }
 
-    /** The address of the backend whose tunnel leads to an address. */
+    /** Given the address of a host behind a backend, returns the address of the backend itself. */
     public static InetAddress backendOf(InetAddress address) {
         return behind(address, 0);
     }
 
-    /** The number that its backend has given to the host at an address; 0 for the backend itself. */
+    /** Returns the host number in an address, or 0 for the backend itself. */
     public static long hostOf(InetAddress address) {
         return ByteBuffer.wrap(address.getAddress()).getLong() & HOST_BITS;
     }

@@ -4,16 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A group of endpoints that belong to one application.
+ * The endpoints and settings of one application.
  *
- * @param name the application's name; also the metric label {@code app}
- * @param policy for choosing an endpoint
- * @param endpoints may be empty: requests then get 503 instead of 404
+ * @param name the application name, also used as the {@code app} metric label
+ * @param policy the balancing policy
+ * @param endpoints the endpoints; if empty, requests receive a 503 rather than a 404
  * @param connection how to connect to the endpoints
- * @param health how to notice endpoints that do not work
- * @param queue how many requests an endpoint gets, and which wait
- * @param filters applied to every request of the application, in this order
- * @param split which versions get which requests
+ * @param health how to detect failing endpoints
+ * @param queue the concurrency limit and request queue
+ * @param filters the filters applied to every request, in order
+ * @param split how traffic is split between versions
  */
 public record UpstreamSpec(
         String name,
@@ -39,25 +39,27 @@ public record UpstreamSpec(
         this(name, policy, endpoints, connection, HealthSpec.DEFAULT, QueueSpec.DEFAULT, List.of(), SplitSpec.NONE);
     }
 
-    /** What members call an upstream: its name without a qualifier, so {@code blog} for {@code blog@example.com}. */
+    /**
+     * Returns the unqualified name that members use for an upstream, such as {@code blog} for {@code blog@example.com}.
+     */
     public static String localName(String name) {
         int qualifier = name.indexOf('@');
         return qualifier < 0 ? name : name.substring(0, qualifier);
     }
 
-    /** An application without endpoints, whose requests a {@code Responder} or another of its filters answers. */
+    /** Creates an upstream without endpoints, whose requests are answered by a {@code Responder} or another filter. */
     public static UpstreamSpec local(String name, FilterSpec... filters) {
         return new UpstreamSpec(name, BalancePolicy.ROUND_ROBIN, List.of()).with(filters);
     }
 
-    /** The same upstream with these filters after those that it has. */
+    /** Returns a copy with the given filters appended. */
     public UpstreamSpec with(FilterSpec... added) {
         List<FilterSpec> all = new ArrayList<>(filters);
         all.addAll(List.of(added));
         return withOnly(all);
     }
 
-    /** The same upstream with these filters in place of its own. */
+    /** Returns a copy with its filters replaced. */
     public UpstreamSpec withOnly(List<FilterSpec> all) {
         return new UpstreamSpec(name, policy, endpoints, connection, health, queue, all, split);
     }

@@ -1,6 +1,6 @@
 /**
- * The configuration of a proxy as immutable records. The validator leaves out single invalid parts instead of refusing the
- * whole spec.
+ * The configuration of a proxy as immutable records. If part of a spec is invalid, the validator drops only that part
+ * and accepts the rest.
  */
 @NullMarked
 package io.scrimplb.proxy.spec;

@@ -4,7 +4,7 @@ import io.scrimplb.proxy.balance.RequestView;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
-/** What balancing policies may learn of a TCP session: only who the client is. */
+/** The view of a TCP session for balancing policies, which contains only the client address. */
 public record BalancedSession(InetAddress client) implements RequestView {
     @Override
     public @Nullable String header(String name) {

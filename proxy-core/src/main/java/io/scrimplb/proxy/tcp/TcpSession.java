@@ -40,14 +40,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards a client's raw TCP connection. Connects to an endpoint, tries the next one if that fails, and then leaves both channels to a
- * {@link ByteRelay}. Bytes that arrive before are kept, so that no endpoint misses any. Later changes of the routing don't affect the
- * session.
+ * Forwards a raw TCP connection. It connects to an endpoint, trying others on failure, and then hands both channels to
+ * a {@link ByteRelay}. Client data that arrives earlier is buffered. Later routing changes don't affect the session.
  */
 public final class TcpSession extends SweepableHandler implements ByteRelay.Events {
     private static final Logger log = LoggerFactory.getLogger(TcpSession.class);
 
-    /** A session that ends after the endpoint has sent no more than this cannot have had to wait for its client. */
+    /**
+     * The most bytes that an endpoint may send in a session that still counts as short. The client's request pacer
+     * treats a short, successful session like a completed HTTP response.
+     */
     private static final int SHORT_SESSION_BYTES = 64 * 1024;
 
     private final EventLoops loops;
@@ -68,10 +70,10 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     private long bytesIn;
     private long bytesOut;
 
-    /** The connections to endpoints that are being opened. */
+    /** The pending attempts to connect to endpoints. */
     private final ConnectRace race = new ConnectRace();
 
-    /** The one that began last, or the one that is used. */
+    /** The most recent connection attempt, or the connection in use. */
     private @Nullable ChannelFuture connecting;
 
     /** Null until the session has begun. */
@@ -79,13 +81,19 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
 
     private boolean ended;
 
-    /** Tries again to find the upstream; null unless the session waits because the routes have expired. */
+    /**
+     * Retries the upstream lookup. Non-null only while the routes have expired and the session is waiting for their
+     * renewal.
+     */
     private @Nullable Runnable unrouted;
 
     /** Bytes that arrived before there was a connection to an endpoint. */
     private ByteBuf early = Unpooled.EMPTY_BUFFER;
 
-    /** Add it as the last handler of a channel that {@link #prepare} was called for. Starts when the channel is active. */
+    /**
+     * Creates a session that starts when the channel becomes active. Call {@link #prepare} on the channel, and add the
+     * session as its last handler.
+     */
     public TcpSession(EventLoops loops, Loop loop, ProxyContext context, ListenerHandle listener) {
         this.loops = loops;
         this.loop = loop;
@@ -107,10 +115,10 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     }
 
     /**
-     * Starts with an active channel whose TLS is passed through to the endpoint. Call on the channel's loop.
+     * Starts a TLS passthrough session on an active channel. Must be called on the channel's event loop.
      *
-     * @param name host in the ClientHello; null for none
-     * @param read all bytes received so far; the session releases them
+     * @param name the server name in the ClientHello, or null
+     * @param read all bytes received so far, which the session releases
      */
     public void passThrough(Channel from, @Nullable String name, ByteBuf read) {
         try {
@@ -185,7 +193,10 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         connectNext(client, to, ErrorCause.NO_ENDPOINT);
     }
 
-    /** Asks each time, because a session that has waited goes on with the filters of a later snapshot. */
+    /**
+     * Connects to the next endpoint. Every call checks the client's access again, because a newer snapshot may have
+     * changed the filters while the session was queued.
+     */
     private void connectNext(Channel client, Upstream to, ErrorCause failure) {
         InetSocketAddress from = ClientAddresses.of(client).client();
         if (!to.admits(from == null ? null : from.getAddress(), host)) {
@@ -202,7 +213,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         }
     }
 
-    /** Goes on if the application now has an endpoint. It may have come with a later snapshot. */
+    /** Resumes a queued session if an endpoint has become available, possibly in a newer snapshot. */
     private void recheck() {
         Channel from = client;
         Upstream before = upstream;
@@ -236,7 +247,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 loop.tick();
                 ConnectRace.Entrant first = race.end(endpoint.state());
                 if (first == null) {
-                    // The client has gone, or another endpoint was quicker.
+                    // The client has disconnected, or another endpoint won the race.
                     endpoint.state().connected(loop.now());
                     ctx.close();
                     return;
@@ -245,7 +256,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 endpointAddress = endpoint.address();
                 connectNanos = loop.now() - first.begunNanos();
                 attempt.connected(endpoint, connectNanos);
-                // The last connect that began may be another one.
+                // Remember the channel that connected. Attempts can run in parallel, so the field may still refer to a
+                // later attempt that lost.
                 connecting = ctx.newSucceededFuture();
                 try {
                     join(client, ctx.channel());
@@ -382,7 +394,10 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         closeChannels();
     }
 
-    /** When a client ends its output, epoll delivers all bytes that the kernel holds, even if reading is off. */
+    /**
+     * Buffers client data that arrives before the endpoint is connected. This can happen although reading is paused,
+     * because the epoll transport delivers all pending data when the client half-closes.
+     */
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf bytes = (ByteBuf) message;
@@ -444,7 +459,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             }
             account(cause);
         } finally {
-            // Must happen even if the rest fails, or the session counts as active for ever.
+            // Release the session even after an exception. Otherwise it would count as active forever.
             attempt.end(connectNanos < 0 ? Outcome.ABANDONED : Outcome.ANSWERED);
             attempt.reset();
             if (ticket != null) {

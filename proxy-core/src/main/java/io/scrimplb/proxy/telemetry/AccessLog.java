@@ -17,30 +17,31 @@ public interface AccessLog {
     };
 
     /**
-     * Whether records need everything. If not, they have no query and no user agent, and the client's address is that of the connection.
-     * Called for each request, so it must be fast.
+     * Returns whether full records are needed. If not, records omit the query and the user agent. This is called for
+     * every request and must be fast.
      */
     boolean enabled();
 
     /**
-     * Who gets the record of an exchange that has ended. Called for each one on event loops, so it must be fast and must not block.
+     * Returns the log that should receive a finished exchange's record. This is called on event loops for every
+     * exchange, so it must be fast and must not block.
      *
-     * @param application null if no route matched
-     * @param chosen whether the settings of the application choose it for the access log
-     * @return null if no record is needed
+     * @param application the application, or null if no route matched
+     * @param chosen whether the application's settings select the exchange for logging
+     * @return the log, or null if no record is needed
      */
     default @Nullable AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
         return chosen && enabled() ? this : null;
     }
 
-    /** Called on event loops, so it must not block. Drops and counts records if there are too many. */
+    /** Writes a record. This is called on event loops and must not block, so excess records are dropped and counted. */
     void write(AccessRecord accessRecord);
 
     /**
-     * Frees what is kept for applications that are gone. Called after each change of the proxy's configuration, not on an event loop. The
-     * last requests of such an application may still come afterwards.
+     * Frees the state of removed applications. Called outside the event loops after each configuration change. Records
+     * for a removed application may still arrive afterwards.
      *
-     * @param applications names of all applications that exist
+     * @param applications the names of all current applications
      */
     default void retain(Set<String> applications) {}
 }

@@ -14,16 +14,19 @@ public final class ApplicationCounters {
     private static final int BYTES_IN = 2;
     private static final int BYTES_OUT = 3;
 
-    /** Least time between two log entries for the same fault of the application. */
+    /** Minimum interval between log messages about the same fault. */
     static final long FAULT_QUIET_NANOS = 60_000_000_000L;
 
     private final String application;
     private final StripedCounters counters;
 
-    /** Apart from the errors, which take eight times the memory and which most applications never have. */
+    /**
+     * The request and byte counters. They are separate from the much larger error counters, so that an application
+     * without errors never has to allocate those.
+     */
     private final StripedCounters usage;
 
-    /** When each fault was logged last. Created for the first one. */
+    /** The time at which each fault was last logged. Created lazily. */
     private volatile @Nullable Map<String, Long> loggedNanos;
 
     public ApplicationCounters(String application, int loops) {
@@ -36,7 +39,7 @@ public final class ApplicationCounters {
         return application;
     }
 
-    /** Only call on the event loop with this index. */
+    /** Counts an error. Must be called on the event loop with the given index. */
     public void error(int loop, ErrorCause cause) {
         counters.mark(loop, System.nanoTime());
         counters.add(loop, cause.ordinal(), 1);
@@ -48,10 +51,10 @@ public final class ApplicationCounters {
     }
 
     /**
-     * Whether to log a fault of the application. Each fault is logged once a minute at most.
+     * Returns whether an application's fault should be logged. Each fault is logged at most once a minute.
      *
-     * @param fault must be a constant text, since each one is remembered
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param fault a constant string, since every distinct value is retained
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public boolean shouldLogFault(String fault, long nowNanos) {
         Map<String, Long> logged = loggedNanos;
@@ -75,20 +78,20 @@ public final class ApplicationCounters {
     }
 
     /**
-     * Number of errors in the last {@link RecentPeriod#RATE}.
+     * Returns the number of errors in the {@link RecentPeriod#RATE} window.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public long recentErrors(ErrorCause cause, long nowNanos) {
         return counters.recent(cause.ordinal(), nowNanos);
     }
 
-    /** Counts a request, or a connection without requests. Only call on the event loop with this index. */
+    /** Counts a request or a raw connection. Must be called on the event loop with the given index. */
     public void request(int loop) {
         usage.add(loop, REQUESTS, 1);
     }
 
-    /** One of the {@link #requests} has failed. Only call on the event loop with this index. */
+    /** Counts a failure among the {@link #requests}. Must be called on the event loop with the given index. */
     public void failed(int loop) {
         usage.add(loop, FAILED, 1);
     }
@@ -99,7 +102,10 @@ public final class ApplicationCounters {
         usage.add(loop, BYTES_OUT, out);
     }
 
-    /** Requests of clients at all listeners. One that lasts long counts before it ends, and so do its bytes. */
+    /**
+     * Returns the number of client requests on all listeners. A long-running request and its bytes are counted before
+     * it ends.
+     */
     public long requests() {
         return usage.sum(REQUESTS);
     }

@@ -2,15 +2,21 @@ package io.scrimplb.proxy.telemetry;
 
 /** Why a datagram at a UDP port was dropped; the metric label {@code reason}. */
 public enum DropReason {
-    /** It is no QUIC packet, is too short, or has an invalid token; or it comes from a parent, and does not name its client. */
+    /**
+     * The datagram is not valid QUIC, is too short or has an invalid token. Also used for a datagram from a parent load
+     * balancer that does not state the client's address.
+     */
     MALFORMED("malformed"),
-    /** It belongs to no QUIC connection that is open. */
+    /** The datagram does not belong to an open QUIC connection. */
     NO_CONNECTION("no-connection"),
-    /** Its sender is banned or not allowed, or is this proxy or its endpoint; or its QUIC recipient has not proved its address. */
+    /**
+     * The sender is banned or not allowed, or the datagram came from this proxy itself or one of its endpoints. Also
+     * used for an outgoing QUIC datagram whose recipient's address has not been validated.
+     */
     REFUSED("refused"),
-    /** A limit leaves no room for a further flow or connection. */
+    /** A limit prevents a new flow or connection. */
     LIMIT("limit"),
-    /** The next socket or tunnel takes no more at the moment. */
+    /** The outgoing socket or tunnel is full. */
     CONGESTED("congested");
 
     private final String label;

@@ -18,7 +18,10 @@ public final class EndpointCounters {
     private final LatencyRecorder latencies;
     private final AtomicInteger streams = new AtomicInteger();
 
-    /** Null unless somebody {@linkplain #takeLatencies takes} them, since all event loops write the same memory. */
+    /**
+     * A histogram of the latencies recorded since the last call to {@link #takeLatencies}, or null before the first
+     * call. All event loops contend on this array, so it is maintained only if someone reads it.
+     */
     private volatile @Nullable AtomicLongArray untaken;
 
     /**
@@ -42,9 +45,9 @@ public final class EndpointCounters {
     }
 
     /**
-     * An attempt begins. Only call on the event loop with this index.
+     * Counts the start of an attempt. Must be called on the event loop with the given index.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public void begun(int loop, long nowNanos) {
         counters.mark(loop, nowNanos);
@@ -52,10 +55,10 @@ public final class EndpointCounters {
     }
 
     /**
-     * An attempt ended. Only call on the event loop with this index.
+     * Counts the end of an attempt. Must be called on the event loop with the given index.
      *
-     * @param status status code of the response; 0 for none
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param status the response status, or 0 if there was no response
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public void ended(int loop, int status, long nowNanos) {
         counters.mark(loop, nowNanos);
@@ -63,9 +66,10 @@ public final class EndpointCounters {
     }
 
     /**
-     * An attempt failed for another reason than the status of its response. Only call on the event loop with this index.
+     * Counts a failure that is not reflected in the response status. Must be called on the event loop with the given
+     * index.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public void failed(int loop, long nowNanos) {
         counters.mark(loop, nowNanos);
@@ -73,10 +77,10 @@ public final class EndpointCounters {
     }
 
     /**
-     * The endpoint has begun its response. Only call on the event loop with this index.
+     * Records the arrival of a response head. Must be called on the event loop with the given index.
      *
-     * @param nanos time since the start of the attempt
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nanos the time since the attempt started
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public void responded(int loop, long nanos, long nowNanos) {
         latencies.add(loop, nanos, nowNanos);
@@ -96,17 +100,17 @@ public final class EndpointCounters {
         return counters.sum(RESPONSES);
     }
 
-    /** Sum of the times to the head of the response, for all {@link #responses()}. */
+    /** Returns the total time to first byte of all {@link #responses()}. */
     public long responseNanos() {
         return counters.sum(RESPONSE_NANOS);
     }
 
-    /** All attempts. */
+    /** Returns the number of attempts started. */
     public long begun() {
         return counters.sum(BEGUN);
     }
 
-    /** Attempts that have ended, in whatever way. */
+    /** Returns the number of attempts that have ended, with any outcome. */
     public long ended() {
         long ended = 0;
         for (int i = 0; i < CLASSES; i++) {
@@ -115,13 +119,12 @@ public final class EndpointCounters {
         return ended;
     }
 
-    /** Current attempts. */
     public long inFlight() {
         long ended = ended();
         return Math.max(0, counters.sum(BEGUN) - ended);
     }
 
-    /** Those of the current attempts that last, such as WebSockets. */
+    /** Returns how many attempts in flight are long-lived streams, such as WebSockets. */
     public int streams() {
         return streams.get();
     }
@@ -130,12 +133,18 @@ public final class EndpointCounters {
         streams.addAndGet(change);
     }
 
-    /** Attempts that got a status of 500 or more, no valid or complete response, or no connection. */
+    /**
+     * Returns the number of attempts that failed to connect, received no valid and complete response, or received a
+     * status of 500 or above.
+     */
     public long failures() {
         return counters.sum(StatusClass.SERVER_ERROR.ordinal()) + counters.sum(FAILED);
     }
 
-    /** The times to the head of the response since the last call. The first call begins to collect them. For one reader only. */
+    /**
+     * Returns the times to first byte recorded since the previous call. The first call starts the collection. Only one
+     * reader may use this method.
+     */
     public LatencyDistribution takeLatencies() {
         LatencyDistribution taken = new LatencyDistribution();
         AtomicLongArray collected = untaken;
@@ -149,34 +158,33 @@ public final class EndpointCounters {
         return taken;
     }
 
-    /** Ends what {@link #takeLatencies} began. */
+    /** Stops the collection started by {@link #takeLatencies}. */
     public void stopCollecting() {
         untaken = null;
     }
 
     /**
-     * Number of attempts that began in the last {@link RecentPeriod#RATE}.
+     * Returns the number of attempts started in the {@link RecentPeriod#RATE} window.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public long recentAttempts(long nowNanos) {
         return counters.recent(BEGUN, nowNanos);
     }
 
     /**
-     * Number of attempts in the last {@link RecentPeriod#RATE} that got a status of 500 or more, no valid or complete response, or no
-     * connection.
+     * Returns the number of {@link #failures} in the {@link RecentPeriod#RATE} window.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public long recentFailures(long nowNanos) {
         return counters.recent(StatusClass.SERVER_ERROR.ordinal(), nowNanos) + counters.recent(FAILED, nowNanos);
     }
 
     /**
-     * The times to the head of the response in the last {@link RecentPeriod#PERCENTILE}.
+     * Returns the times to first byte in the {@link RecentPeriod#PERCENTILE} window.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public LatencyDistribution latencies(long nowNanos) {
         return latencies.recent(nowNanos);

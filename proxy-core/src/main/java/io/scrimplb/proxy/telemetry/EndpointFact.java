@@ -2,27 +2,27 @@ package io.scrimplb.proxy.telemetry;
 
 import java.util.Locale;
 
-/** What speaks against an endpoint. Several facts may hold at the same time. */
+/** A reason to avoid an endpoint. Several may apply at once. */
 public enum EndpointFact {
-    /** The cluster doubts that its member is still there. */
+    /** The cluster suspects that the endpoint's member has failed. */
     SUSPECTED,
-    /** Its member is about to leave. */
+    /** The endpoint's member is about to leave the cluster. */
     LEAVING,
-    /** A person takes it out of service. It gets no new requests. */
+    /** An operator is draining the endpoint, so it receives no new requests. */
     DRAINING,
-    /** The operator switched it off. It gets no requests and no health checks. */
+    /** An operator has disabled the endpoint, so it receives no requests or health checks. */
     DISABLED,
-    /** Its member holds its requests for a moment, as during a deploy. */
+    /** The member has briefly paused traffic to the endpoint, for example during a deploy. */
     HELD,
-    /** Its member has stopped the idle application, and starts it for the next request. */
+    /** The member has stopped the idle application and will start it on the next request. */
     SLEEPING,
-    /** It is put aside after failures. */
+    /** The endpoint was ejected after failures. */
     EJECTED,
-    /** It fails its health checks. */
+    /** The endpoint is failing its health checks. */
     UNHEALTHY,
-    /** It is new or has changed, and has not passed a health check since. */
+    /** The endpoint is new or has changed, and has not passed a health check yet. */
     UNCHECKED,
-    /** Its version must not serve beside the one that serves now. */
+    /** The endpoint's version must not serve alongside the current version. */
     WAITING;
 
     private final String label = name().toLowerCase(Locale.ROOT);

@@ -3,7 +3,7 @@ package io.scrimplb.proxy.telemetry;
 /** Why a request or connection failed. Appears as the metric label {@code cause}, in {@code X-Scrimp-Error} and in the access log. */
 public enum ErrorCause {
     BAD_REQUEST("bad-request"),
-    /** Different programs would read the path differently and choose different applications. */
+    /** The path can be interpreted in several ways, and the interpretations lead to different applications. */
     AMBIGUOUS_PATH("ambiguous-path"),
     BAD_PROXY_HEADER("bad-proxy-header"),
     HEAD_TOO_LARGE("head-too-large"),
@@ -15,7 +15,10 @@ public enum ErrorCause {
     VERSION_NOT_SUPPORTED("version-not-supported"),
     /** The request names a scheme or a host that this connection does not serve (RFC 9110, 15.5.20). */
     MISDIRECTED("misdirected"),
-    /** The request has passed too many load balancers, because an application sends it back. */
+    /**
+     * The request has passed through load balancers too many times, because an application keeps forwarding it back to
+     * them.
+     */
     LOOP_DETECTED("loop-detected"),
     /** The client's address may not use the application. */
     NOT_ALLOWED("not-allowed"),
@@ -23,17 +26,17 @@ public enum ErrorCause {
     BANNED("banned"),
     /** The request has no valid password, session or client certificate. */
     UNAUTHORIZED("unauthorized"),
-    /** The login of the application is not known or does not answer, so the application is not served. */
+    /** The application's login service is unknown or not responding, so the request is rejected. */
     LOGIN_UNAVAILABLE("login-unavailable"),
     RATE_LIMIT("rate-limit"),
-    /** The operator closed the application for a while. */
+    /** The application is in maintenance mode. */
     MAINTENANCE("maintenance"),
     /** A filter of the application is not valid, so the application is not served. */
     BAD_FILTER("bad-filter"),
     UNKNOWN_HOST("unknown-host"),
     NO_APPLICATIONS("no-applications"),
     NO_ENDPOINT("no-endpoint"),
-    /** All endpoints have as many requests as they may get, and too many wait already or have waited too long. */
+    /** All endpoints are at their concurrency limit, and the queue is full or the request timed out in it. */
     OVERLOADED("overloaded"),
     LISTENER_GONE("listener-gone"),
     CONNECT_FAILED("connect-failed"),
@@ -44,7 +47,7 @@ public enum ErrorCause {
     UPSTREAM_TIMEOUT("upstream-timeout"),
     BAD_RESPONSE("bad-response"),
     RESPONSE_CUT("response-cut"),
-    /** A gRPC call ended with a status that blames the server. */
+    /** A gRPC call ended with a server error status. */
     GRPC_ERROR("grpc-error"),
     CONNECTION_LIMIT("connection-limit"),
     /** One client has too many connections. */
@@ -64,7 +67,10 @@ public enum ErrorCause {
         return label;
     }
 
-    /** Whether the client caused it or has to expect it, so that neither the application nor the proxy has to be mended. */
+    /**
+     * Returns whether the error is attributed to the client, such as an aborted request or an exceeded rate limit.
+     * These errors do not indicate a problem in the application or the proxy.
+     */
     public boolean isByClient() {
         return switch (this) {
             case CLIENT_ABORTED,

@@ -7,7 +7,7 @@ public enum HandshakeResult {
     CHALLENGE("challenge"),
     /** The client sent HTTP without TLS. */
     CLEAR_TEXT("clear-text"),
-    /** The client sent something else than TLS, or an invalid or too large ClientHello. */
+    /** The client sent data that is not TLS, or an invalid or oversized ClientHello. */
     MALFORMED("malformed"),
     /** The proxy has no certificate for the name. */
     NO_CERTIFICATE("no-certificate"),
@@ -18,7 +18,7 @@ public enum HandshakeResult {
     /** The client closed the connection during the handshake. */
     ABORTED("aborted"),
     TIMEOUT("timeout"),
-    /** The connection was closed to keep the memory budget. */
+    /** The connection was closed to stay within the memory budget. */
     CROWDED_OUT("crowded-out");
 
     private final String label;

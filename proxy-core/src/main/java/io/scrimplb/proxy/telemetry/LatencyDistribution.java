@@ -1,17 +1,18 @@
 package io.scrimplb.proxy.telemetry;
 
 /**
- * How many requests took how long. Distributions of several endpoints or load balancers can be added, and their percentiles stay right.
- * Not thread-safe.
+ * A latency histogram. Histograms from several endpoints or load balancers can be merged without distorting the
+ * percentiles. Not thread-safe.
  *
- * <p>The buckets are log-linear, as in HdrHistogram: each power of two has four buckets of equal width. A percentile is therefore wrong
- * by 11 % at most. Latencies below 0.13 ms share the first bucket, and those above 69 s the last one.
+ * <p>The buckets are log-linear, as in HdrHistogram, with four equal buckets per power of two. The error of a
+ * percentile is therefore at most 11%. Latencies below 0.13 ms share the first bucket, and latencies above 69 s share
+ * the last.
  */
 public final class LatencyDistribution {
-    /** The first power of two with buckets of its own: 131,072 ns. */
+    /** Exponent of the smallest power of two that has its own buckets (131,072 ns). */
     private static final int FIRST_EXPONENT = 17;
 
-    /** The last one: 2^35 ns. Its buckets end at 68.7 s. */
+    /** Exponent of the largest power of two that has its own buckets, which end at 68.7 s. */
     private static final int LAST_EXPONENT = 35;
 
     private static final int BITS = 2;
@@ -45,10 +46,10 @@ public final class LatencyDistribution {
     }
 
     /**
-     * Adds a number of latencies.
+     * Adds samples to a bucket.
      *
      * @param bucket from 0 to {@link #BUCKETS} - 1
-     * @param count 0 or more
+     * @param count the number of samples, not negative
      */
     public void add(int bucket, long count) {
         counts[bucket] += count;
@@ -66,7 +67,7 @@ public final class LatencyDistribution {
         return counts[bucket];
     }
 
-    /** Number of all latencies. */
+    /** Returns the total number of samples. */
     public long count() {
         long all = 0;
         for (long count : counts) {
@@ -76,10 +77,10 @@ public final class LatencyDistribution {
     }
 
     /**
-     * The latency that this share of the requests did not exceed.
+     * Returns a latency percentile.
      *
-     * @param share such as 0.95; from 0 to 1
-     * @return in seconds; 0 if there are no latencies
+     * @param share the quantile from 0 to 1, such as 0.95
+     * @return the latency in seconds, or 0 if there are no samples
      */
     public double percentile(double share) {
         long rank = Math.max(1, (long) Math.ceil(share * count()));
@@ -93,7 +94,10 @@ public final class LatencyDistribution {
         return 0;
     }
 
-    /** The value whose relative distance to both ends of the bucket is the same. */
+    /**
+     * Returns the value that represents a bucket. It is chosen so that the relative error is the same for the bucket's
+     * lowest and highest latency.
+     */
     private static double middle(int bucket) {
         if (bucket == 0 || bucket == BUCKETS - 1) {
             return start(Math.max(1, bucket));

@@ -5,19 +5,21 @@ import java.lang.invoke.VarHandle;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 
 /**
- * The recent latencies of one application or endpoint. Event loops write, any thread may read. Each loop counts in rows of its own, one
- * for the current {@link RecentPeriod#PERCENTILE} and one for the period before, and clears a row when it uses it again. So a latency
- * costs one write. Takes 640 bytes for each loop, from the first latency on.
+ * Records the recent latencies of an application or endpoint. Event loops write, and any thread may read.
+ *
+ * <p>Each loop has two histograms, called rows: one for the current {@link RecentPeriod#PERCENTILE} period and one for
+ * the previous period. When a new period starts, the older row is cleared and reused. The rows need 640 bytes per loop
+ * and are allocated on first use.
  */
 final class LatencyRecorder {
     private static final VarHandle CELL = MethodHandles.arrayElementVarHandle(int[].class);
     private static final AtomicReferenceFieldUpdater<LatencyRecorder, int[]> CELLS =
             AtomicReferenceFieldUpdater.newUpdater(LatencyRecorder.class, int[].class, "cells");
 
-    /** A row has the number of its period, and then the buckets. */
+    /** Length of a row, which holds its period number followed by the buckets. */
     private static final int ROW = 1 + LatencyDistribution.BUCKETS;
 
-    /** Two rows for each loop. A multiple of 32, because 32 ints are the pair of cache lines that processors load. */
+    /** Space for one loop's two rows, rounded up to 32 ints because processors load cache lines in 128-byte pairs. */
     static final int STRIPE = (2 * ROW + 31) / 32 * 32;
 
     private static final int[] NONE = {};
@@ -30,7 +32,7 @@ final class LatencyRecorder {
         this.loops = loops;
     }
 
-    /** Only call on the event loop with this index. */
+    /** Records a latency. Must be called on the event loop with the given index. */
     void add(int loop, long latencyNanos, long nowNanos) {
         int[] all = cells;
         if (all.length == 0) {
@@ -49,7 +51,10 @@ final class LatencyRecorder {
         CELL.setOpaque(all, cell, all[cell] + 1);
     }
 
-    /** Periods use the two rows in turn. So the one that is cleared is too old to be read. */
+    /**
+     * Returns the offset of a loop's histogram for a period. Even and odd periods use different rows, so the previous
+     * period stays readable while the current one is recorded.
+     */
     private static int rowOf(int loop, int period) {
         return loop * STRIPE + (period & 1) * ROW;
     }

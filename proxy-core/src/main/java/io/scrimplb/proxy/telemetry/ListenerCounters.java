@@ -58,7 +58,7 @@ public final class ListenerCounters {
         return counters.sum(DROPPED + reason.ordinal());
     }
 
-    /** Counts a QUIC connection from a public address of another host. It shows that no firewall closes the UDP port. */
+    /** Counts a QUIC connection from a remote public address, which shows that no firewall blocks the UDP port. */
     public void publicQuicConnection(int loop) {
         counters.add(loop, PUBLIC_QUIC, 1);
     }

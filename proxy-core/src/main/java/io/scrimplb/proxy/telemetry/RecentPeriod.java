@@ -1,9 +1,9 @@
 package io.scrimplb.proxy.telemetry;
 
 /**
- * How long recent numbers reach back. Time is split into periods of equal length, and recent is what happened in the current
- * period and in the one before. So event loops keep the numbers while they count, no thread takes samples, and the numbers are
- * there when somebody asks for the first time.
+ * The time window covered by recent statistics. Time is divided into equal periods, and the window consists of the
+ * current and the previous period. Event loops maintain the statistics as they count, so no sampling thread is needed
+ * and data is available on the first query.
  */
 public enum RecentPeriod {
     /** For rates: the last 4 to 9 seconds. */
@@ -14,7 +14,10 @@ public enum RecentPeriod {
     private static final long ORIGIN_NANOS = System.nanoTime();
     private static final double NANOS_PER_SECOND = 1e9;
 
-    /** The length is a power of two, because event loops compute the period for each request. */
+    /**
+     * Base-2 logarithm of the period length in nanoseconds. It lets event loops find the current period with a cheap
+     * shift instead of a division.
+     */
     private final int shift;
 
     RecentPeriod(int shift) {
@@ -27,9 +30,9 @@ public enum RecentPeriod {
     }
 
     /**
-     * The time that the recent numbers cover, to divide by.
+     * Returns the current length of the window in seconds, for computing rates.
      *
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public double seconds(long nowNanos) {
         long elapsed = Math.max(1, nowNanos - ORIGIN_NANOS);

@@ -2,10 +2,10 @@ package io.scrimplb.proxy.telemetry;
 
 import org.jspecify.annotations.Nullable;
 
-/** Whether a request or connection went well. */
+/** Classifies a request or connection as normal, slow or failed. */
 public enum RequestSeverity {
     NONE,
-    /** It took much longer than usual for its application. */
+    /** The request took much longer than usual for its application. */
     SLOW,
     /** The client got no response, an incomplete one, or one with a status of 500 or more. */
     FAILED;

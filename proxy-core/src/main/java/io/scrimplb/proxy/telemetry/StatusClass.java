@@ -25,7 +25,10 @@ public enum StatusClass {
         return label;
     }
 
-    /** {@link #NONE} below 100, a server error above 599 (RFC 9110, 15). */
+    /**
+     * Returns the class of a status code. Codes below 100 map to {@link #NONE}, and codes above 599 count as server
+     * errors (RFC 9110, 15).
+     */
     public static StatusClass of(int status) {
         return status < 100 ? NONE : status > 599 ? SERVER_ERROR : BY_HUNDREDS[status / 100];
     }

@@ -5,18 +5,21 @@ import java.lang.invoke.VarHandle;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 
 /**
- * A group of counters with a separate copy for each event loop. Loops count without contention, and readers add the copies up. A sum
- * may miss an addition that is in progress.
+ * A group of counters with a separate copy for each event loop. Loops count without contention, and readers sum the
+ * copies. A sum may miss a concurrent update.
  *
- * <p>If {@link #mark} is called, the group also knows its recent growth. It keeps the values that the counters had at the beginning of
- * the last two periods, so growth is a difference and counting costs nothing more.
+ * <p>The group can also report how much a counter has grown recently. For this, {@link #mark} saves a checkpoint of the
+ * counters once per time period, and readers subtract the checkpoint from the current value.
  */
 public final class StripedCounters {
     private static final VarHandle CELL = MethodHandles.arrayElementVarHandle(long[].class);
     private static final AtomicReferenceFieldUpdater<StripedCounters, long[]> CELLS =
             AtomicReferenceFieldUpdater.newUpdater(StripedCounters.class, long[].class, "cells");
 
-    /** Each copy starts on its own pair of cache lines, because processors load pairs: 16 longs are 128 bytes. */
+    /**
+     * Each event loop's copy of the counters is aligned to 16 longs (128 bytes). That is two cache lines, because
+     * processors load cache lines in pairs.
+     */
     private static final int STRIPE_ALIGNMENT = 16;
 
     private static final long[] NONE = {};
@@ -26,8 +29,9 @@ public final class StripedCounters {
     private final int loops;
 
     /**
-     * Created by the first addition. In a large cluster, most applications get no requests for a long time. Has for each loop: the
-     * counters, and twice a mark with the number of its period and the values at its beginning.
+     * For each event loop, the counters followed by two checkpoints. A checkpoint holds a period number and the counter
+     * values at the start of that period. The array is allocated lazily, because most applications in a large cluster
+     * are idle for a long time.
      */
     private volatile long[] cells = NONE;
 
@@ -46,12 +50,12 @@ public final class StripedCounters {
         this(loops, size, 0);
     }
 
-    /** Counters that know their recent growth. The parameters are those of the constructor. */
+    /** Creates counters that also track recent increases. See the constructor for the parameters. */
     static StripedCounters withRecent(int loops, int size) {
         return new StripedCounters(loops, size, 2);
     }
 
-    /** Only call on the event loop with this index. */
+    /** Adds to a counter. Must be called on the event loop with the given index. */
     public void add(int loop, int counter, long amount) {
         long[] row = cells;
         if (row.length == 0) {
@@ -61,15 +65,15 @@ public final class StripedCounters {
         CELL.setOpaque(row, cell, row[cell] + amount);
     }
 
-    /** If several loops call this at once, all get the same array. */
+    /** Allocates the cells. Concurrent callers all receive the same array. */
     private long[] make() {
         CELLS.compareAndSet(this, NONE, new long[stripe * loops]);
         return cells;
     }
 
     /**
-     * Keeps the current values if a new period has begun. Call it before the additions of an event, only on the event loop with this
-     * index, and only if the group was made by {@link #withRecent}.
+     * Saves the current values if a new period has begun. Call this before updating the counters, on the event loop
+     * with the given index. The group must have been created by {@link #withRecent}.
      */
     void mark(int loop, long nowNanos) {
         long[] row = cells;
@@ -87,7 +91,10 @@ public final class StripedCounters {
         }
     }
 
-    /** Periods use the two marks in turn. So the one that is replaced is too old to be read. */
+    /**
+     * Returns the offset of the checkpoint that holds the counter values from the start of a period. Even and odd
+     * periods use different slots, so a slot is overwritten only when it is two periods old and no longer read.
+     */
     private int markOf(int first, long period) {
         return first + size + (int) (period & 1) * (1 + size);
     }
@@ -102,7 +109,10 @@ public final class StripedCounters {
         return sum;
     }
 
-    /** The growth in the last {@link RecentPeriod#RATE}, summed over all loops. Any thread may call this. */
+    /**
+     * Returns a counter's increase in the {@link RecentPeriod#RATE} window across all loops. May be called from any
+     * thread.
+     */
     long recent(int counter, long nowNanos) {
         long[] row = cells;
         long period = RecentPeriod.RATE.at(nowNanos);
@@ -110,7 +120,7 @@ public final class StripedCounters {
         for (int first = 0; first < row.length; first += stripe) {
             int mark = markOf(first, period - 1);
             if ((long) CELL.getAcquire(row, mark) != period - 1) {
-                // Nothing was counted in the period before.
+                // Nothing was counted in the previous period, so use the checkpoint of the current period.
                 mark = markOf(first, period);
                 if ((long) CELL.getAcquire(row, mark) != period) {
                     continue;

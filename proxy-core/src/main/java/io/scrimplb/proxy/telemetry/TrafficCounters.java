@@ -8,24 +8,27 @@ import java.util.function.Predicate;
  * disappears from the collections.
  */
 public interface TrafficCounters {
-    /** One for each application at each listener, and one for each listener's requests without a route. */
+    /** Returns the counters for each pair of application and listener, and for each listener's unrouted requests. */
     Collection<RequestCounters> requests();
 
     Collection<EndpointCounters> endpoints();
 
-    /** Those of some applications. */
+    /** Returns the endpoint counters of the selected applications. */
     default Collection<EndpointCounters> endpoints(Predicate<String> applications) {
         return endpoints().stream()
                 .filter(counters -> applications.test(counters.application()))
                 .toList();
     }
 
-    /** One for each application, and {@link RequestCounters#NO_APPLICATION} for errors that concern no application. */
+    /**
+     * Returns each application's counters, plus an entry named {@link RequestCounters#NO_APPLICATION} for errors that
+     * have no application.
+     */
     Collection<ApplicationCounters> applications();
 
     Collection<ListenerCounters> listeners();
 
-    /** One for each application. */
+    /** Returns the current condition of each application. */
     Collection<UpstreamCondition> conditions();
 
     /** Number of current routes. */

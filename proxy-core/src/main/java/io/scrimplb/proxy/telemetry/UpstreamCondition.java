@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How an upstream is doing.
+ * The current status of an upstream.
  *
- * @param application its name
- * @param waiting requests and TCP sessions that wait for an endpoint
+ * @param application the upstream's name
+ * @param waiting the number of requests and TCP sessions waiting for an endpoint
  */
 public record UpstreamCondition(String application, int waiting, List<OfEndpoint> endpoints) {
     public UpstreamCondition {
@@ -16,13 +16,14 @@ public record UpstreamCondition(String application, int waiting, List<OfEndpoint
     }
 
     /**
-     * How an endpoint is doing.
+     * The current status of an endpoint.
      *
-     * @param member id of the member that offers it, as in the spec
-     * @param backend its address; the metric label {@code backend}
-     * @param inFlight requests and sessions that it has now
-     * @param facts what speaks against it, and since when; empty if it is fit for requests
-     * @param stopped whether the application there has stopped or is about to. Doubts and bad answers are not enough
+     * @param member the ID of the member that offers it
+     * @param backend its address, as in the {@code backend} metric label
+     * @param inFlight the number of requests and sessions in flight
+     * @param facts the reasons to avoid it, with their start times; empty if it is fit
+     * @param stopped whether the application has stopped or is about to; suspicion or error responses alone do not
+     *     count
      */
     public record OfEndpoint(
             String member, String backend, int inFlight, Map<EndpointFact, Instant> facts, boolean stopped) {}

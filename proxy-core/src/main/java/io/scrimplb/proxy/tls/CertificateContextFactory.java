@@ -19,12 +19,12 @@ import javax.net.ssl.X509TrustManager;
 /** Creates the TLS contexts for certificates. Called under the lock of ProxyServer. */
 final class CertificateContextFactory {
     /**
-     * Sessions per certificate that are stored for clients without session tickets, about 1 KiB each. All common clients use
-     * tickets.
+     * Session cache size per certificate, at about 1 KiB per session. It is only needed for clients without session
+     * tickets, which are rare.
      */
     static final int MAX_SESSIONS = 1000;
 
-    /** The same where a session keeps the chain of its client. */
+    /** Session cache size for contexts whose sessions retain a client certificate chain. */
     private static final int MAX_SESSIONS_WITH_CHAINS = 8;
 
     /** Initial size of the buffer for data that the engine sends by itself: alerts and handshake messages. */
@@ -57,8 +57,10 @@ final class CertificateContextFactory {
     }
 
     /**
-     * Creates a context that asks clients for a certificate. It shares no ticket keys, because a client that resumes a session is not
-     * asked. Any thread.
+     * Creates a context that requests client certificates. May be called from any thread.
+     *
+     * <p>Unlike other contexts, it does not use the shared session ticket keys. With those, a client could resume a
+     * session that began in another context, and would never be asked for a certificate.
      */
     SslContext askingContext(CertificateSpec certificate, List<String> spoken) {
         SslContextBuilder builder =
@@ -76,7 +78,7 @@ final class CertificateContextFactory {
     private SslContextBuilder builder(CertificateSpec certificate, List<String> spoken) {
         KeyManagerFactory keys = SingleKeyManager.factory(certificate);
         if (engine == TlsLibrary.OPENSSL) {
-            // Without the cache, the key is parsed again for each handshake.
+            // Cache the parsed key, which would otherwise be parsed again for each handshake.
             keys = new OpenSslCachingX509KeyManagerFactory(keys);
         }
         SslContextBuilder builder = SslContextBuilder.forServer(keys)
@@ -95,8 +97,8 @@ final class CertificateContextFactory {
     }
 
     /**
-     * Only limits the size of a client's chain; see {@link ClientCertificate} for who judges it. Without a trust manager every context
-     * would load the JDK's authorities, which takes time and memory.
+     * Checks only the size of a client's chain, and leaves validation to {@link ClientCertificate}. Without an explicit
+     * trust manager, every context would spend time and memory loading the JDK's CAs.
      */
     static final class DeferredTrust implements X509TrustManager {
         @Override

@@ -6,10 +6,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the certificate for a client. An exact name wins over a wildcard, which stands for one label (RFC 6125, 6.4.3). The
- * first certificate is the default. Among certificates for the same name, an elliptic curve wins over RSA if the client
- * supports it, because it costs the server a tenth. If no certificate for a name suits the client, the next less exact match is
- * tried. Immutable; see {@link ServerCertificate} for its lifetime.
+ * Selects the server certificate to present to a client. Immutable; see {@link ServerCertificate} for the lifetime of
+ * its entries.
+ *
+ * <p>The table tries the exact name, then a wildcard for its first label (RFC 6125, 6.4.3), and finally the first
+ * certificate as the default. Certificates that the client does not support are skipped.
+ *
+ * <p>If a name has both an EC and an RSA certificate, EC is preferred because it needs a tenth of the CPU time.
  */
 public final class CertificateTable {
     /** The first certificate of each key type for a name. */
@@ -32,12 +35,12 @@ public final class CertificateTable {
 
     private static final Choice NONE = new Choice(null, null);
 
-    /** Has no certificate, so every handshake is refused. */
+    /** A table without certificates, which rejects every handshake. */
     public static final CertificateTable EMPTY = new CertificateTable(List.of(), Map.of(), Map.of(), true);
 
     private final Map<String, Choice> exact = new HashMap<>();
 
-    /** Key: the name without the star and its dot. */
+    /** Wildcard certificates, keyed by the name without the leading {@code *.} prefix. */
     private final Map<String, Choice> wildcards = new HashMap<>();
 
     private final Choice byDefault;
@@ -69,8 +72,8 @@ public final class CertificateTable {
         }
         first = certificates.isEmpty() ? null : certificates.get(0);
         for (ServerCertificate certificate : certificates) {
-            // A certificate that shares a name with the default replaces it for clients that do not
-            // support the default's key type.
+            // Use the first certificate as the default, along with any that shares a name with it. For example, a
+            // client without EC support can then get the RSA certificate of the same site.
             if (certificate == first || sharesName(certificate, certificates.get(0))) {
                 fallback = fallback.with(certificate);
             }
@@ -90,8 +93,8 @@ public final class CertificateTable {
     }
 
     /**
-     * Returns the certificate for a client. If none suits the client, returns one for its name, so that the engine tells the
-     * client what is missing. Returns null if there are no certificates.
+     * Returns the certificate to present to a client, or null if the table is empty. If no candidate suits the client,
+     * this returns the first certificate anyway, so that the handshake fails with a proper TLS alert.
      */
     public @Nullable ServerCertificate find(ClientHello hello) {
         String name = hello.serverName();
@@ -111,7 +114,7 @@ public final class CertificateTable {
         return found == null ? first : found;
     }
 
-    /** The certificate that a certificate authority expects when it validates this host; else null. */
+    /** Returns the TLS-ALPN challenge certificate for a host, or null if there is none. */
     public @Nullable ServerCertificate challenge(@Nullable String host) {
         return host == null ? null : challenges.get(host);
     }
@@ -131,7 +134,7 @@ public final class CertificateTable {
         return !tokens.isEmpty();
     }
 
-    /** Whether clients may use HTTP/2. The contexts of the certificates then offer it. */
+    /** Returns whether clients may use HTTP/2, in which case the TLS contexts offer it. */
     public boolean http2() {
         return http2;
     }

@@ -14,18 +14,22 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client has answered when it was asked for a certificate. The handshake has only proven that the client has the key. Whether
- * the certificate is trusted depends on the application, so each request has to ask {@link #isTrustedBy}. One for each connection; not
- * thread-safe.
+ * The certificate chain, if any, that a client presented on one connection. Not thread-safe.
+ *
+ * <p>The handshake proves only that the client holds the private key. Applications trust different CAs, so {@link
+ * #isTrustedBy} must be called for each request.
  */
 public final class ClientCertificate {
-    /** Certificates that a client may send. A handshake with more fails. */
+    /** Maximum number of certificates in a client's chain. A longer chain fails the handshake. */
     static final int MAX_CHAIN = 5;
 
-    /** The same for their size. */
+    /** Maximum total size of a client's chain. */
     static final int MAX_CHAIN_BYTES = 16 * 1024;
 
-    /** Bytes of memory for each byte of the chain: the engine's copies, the parsed form and the header. */
+    /**
+     * Estimated bytes of memory used per byte of a client's certificate chain. This covers the TLS engine's copies, the
+     * parsed certificates and the HTTP header that carries the certificate.
+     */
     private static final int MEMORY_PER_BYTE = 8;
 
     private static final X509Certificate[] NONE = {};
@@ -33,15 +37,17 @@ public final class ClientCertificate {
     private final @Nullable String serverName;
     private final X509Certificate[] chain;
 
-    /** Until when each trusts it. A path is validated once for a connection. */
+    /**
+     * Caches the time until which each trust store accepts the chain, so that it is validated only once per connection.
+     */
     private final Map<ClientTrust, Long> verdicts = new WeakHashMap<>(2);
 
     private @Nullable String subject;
     private @Nullable String encoded;
 
     /**
-     * @param serverName as in {@link ClientHello}
-     * @param session after the handshake
+     * @param serverName the server name from the {@link ClientHello}
+     * @param session the session of the completed handshake
      */
     public ClientCertificate(@Nullable String serverName, SSLSession session) {
         this.serverName = serverName;
@@ -51,7 +57,8 @@ public final class ClientCertificate {
     private static X509Certificate[] chain(SSLSession session) {
         try {
             Certificate[] sent = session.getPeerCertificates();
-            // BoringSSL accepts certificates that the JDK cannot read. Netty parses one when it is first used.
+            // BoringSSL accepts some certificates that the JDK cannot parse, and Netty parses a certificate only on
+            // first use. Force parsing now, so that a failure is caught here.
             var unused = sent[0].getPublicKey();
             return Arrays.copyOf(sent, sent.length, X509Certificate[].class);
         } catch (SSLPeerUnverifiedException | IllegalStateException noneOrUnreadable) {
@@ -59,17 +66,20 @@ public final class ClientCertificate {
         }
     }
 
-    /** Whether the client has chosen its answer for this host, and not for another one that shares the connection. */
+    /**
+     * Returns whether the client selected its certificate for this host, rather than for another host on the same
+     * connection.
+     */
     public boolean isFor(String host) {
         return serverName == null || serverName.equalsIgnoreCase(host);
     }
 
-    /** Whether the client has sent a certificate. The following methods need one. */
+    /** Returns whether the client sent a certificate. The methods below require one. */
     public boolean isPresent() {
         return chain.length > 0;
     }
 
-    /** Whether it is within its period of validity, which may end while the connection is open. */
+    /** Returns whether the certificate is within its validity period, which may end while the connection is open. */
     public boolean isCurrent(long epochMillis) {
         return chain[0].getNotBefore().toInstant().toEpochMilli() <= epochMillis
                 && epochMillis <= chain[0].getNotAfter().toInstant().toEpochMilli();
@@ -87,7 +97,7 @@ public final class ClientCertificate {
             boolean escaped = false;
             for (int i = 0; i < name.length; i++) {
                 byte b = name[i];
-                // A header cannot end with a space.
+                // Escape unprintable bytes, and also a trailing space because a header value cannot end with one.
                 if (b < ' ' || b > '~' || (b == ' ' && i == name.length - 1)) {
                     text.append(escaped ? "" : "\\")
                             .append(HexFormat.of().withUpperCase().toHexDigits(b));
@@ -101,7 +111,10 @@ public final class ClientCertificate {
         return subject;
     }
 
-    /** The certificate as a byte sequence of a structured field (RFC 9440, 2.1). */
+    /**
+     * Returns the certificate as Base64 between colons. This is the byte sequence format of HTTP structured fields (RFC
+     * 9440, 2.1).
+     */
     public String encoded() {
         if (encoded == null) {
             encoded = ":" + Base64.getEncoder().encodeToString(der(chain[0])) + ":";
@@ -109,7 +122,7 @@ public final class ClientCertificate {
         return encoded;
     }
 
-    /** What it costs the connection. */
+    /** Returns the estimated memory that the chain adds to the connection. */
     public int memoryBytes() {
         return MEMORY_PER_BYTE * bytes(chain);
     }

@@ -27,7 +27,7 @@ public record ClientHello(
     static final String ACME = "acme-tls/1";
 
     /**
-     * What a present browser sends.
+     * Returns a ClientHello like that of a modern browser.
      *
      * @param host the requested host, which may be an IP address
      */
@@ -43,7 +43,7 @@ public record ClientHello(
                 List.of());
     }
 
-    /** Whether a certificate authority is validating a host. It offers this protocol and no other (RFC 8737, 3). */
+    /** Returns whether this is a CA's validation request, which offers only the ACME protocol (RFC 8737, 3). */
     public boolean isAcmeChallenge() {
         return protocols.size() == 1 && ACME.equals(protocols.get(0));
     }

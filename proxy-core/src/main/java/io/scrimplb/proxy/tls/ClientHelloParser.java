@@ -7,8 +7,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a complete ClientHello. Every length is checked against the available bytes, and every part must end where its length
- * says. A repeated extension is refused (RFC 8446, 4.2), because another program might use the other one.
+ * Parses a complete ClientHello. Every length is checked against the available bytes, and every part must end where its
+ * length says. A ClientHello with a duplicate extension is rejected (RFC 8446, 4.2), because this parser and another
+ * program might use different copies of the extension.
  */
 final class ClientHelloParser {
     private static final int RANDOM_BYTES = 32;
@@ -22,7 +23,7 @@ final class ClientHelloParser {
     private static final int SUPPORTED_VERSIONS = 43;
 
     private static final int HOST_NAME = 0;
-    /** A DNS name (RFC 1035, 2.3.4) with a trailing dot. */
+    /** Maximum length of a DNS name (RFC 1035, 2.3.4), including a trailing dot. */
     private static final int MAX_NAME_BYTES = 254;
 
     private final byte[] bytes;
@@ -39,7 +40,10 @@ final class ClientHelloParser {
         this.at = from;
     }
 
-    /** Used in this class only. Has no stack trace, because any client can cause it. */
+    /**
+     * Signals a malformed ClientHello within this parser. It omits the costly stack trace, because any client can
+     * trigger it.
+     */
     private static final class Malformed extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -65,7 +69,7 @@ final class ClientHelloParser {
 
     private ClientHello message() throws Malformed {
         int end = bytes.length;
-        // The version. TLS 1.3 is negotiated by an extension instead.
+        // Skip the legacy version field. TLS 1.3 is negotiated through an extension.
         number(2, end);
         skip(RANDOM_BYTES, end);
         int sessionId = number(1, end);
@@ -80,7 +84,7 @@ final class ClientHelloParser {
         }
         at = methods;
         if (at < end) {
-            // Clients older than RFC 3546 send no extensions.
+            // Parse the extensions, if any. Clients that predate RFC 3546 send none.
             int extensions = part(2, end);
             if (extensions != end) {
                 throw new Malformed();
@@ -128,7 +132,7 @@ final class ClientHelloParser {
         seen |= bit;
     }
 
-    /** RFC 6066, 3: there is one type of name, and each may occur once. */
+    /** Parses the SNI extension, which must contain exactly one host name (RFC 6066, 3). */
     private @Nullable String serverName(int end) throws Malformed {
         int list = whole(2, end);
         if (number(1, list) != HOST_NAME) {
@@ -157,7 +161,7 @@ final class ClientHelloParser {
             letters |= letter;
             before = c;
         }
-        // No top-level domain is a number, so digits and dots alone are an IP address or invalid.
+        // Reject a name that has only digits and dots, such as an IP address. No top-level domain is numeric.
         return letters && before != '.' ? name.toLowerCase(Locale.ROOT) : null;
     }
 
@@ -177,7 +181,7 @@ final class ClientHelloParser {
         return List.copyOf(names);
     }
 
-    /** Reads two-byte numbers up to {@code end}; at least one. */
+    /** Reads a non-empty list of two-byte numbers that extends to {@code end}. */
     private List<Integer> numbers(int end) throws Malformed {
         if (at == end || (end - at) % 2 != 0) {
             throw new Malformed();
@@ -189,7 +193,7 @@ final class ClientHelloParser {
         return List.copyOf(list);
     }
 
-    /** Reads a length that must reach exactly to {@code end}. */
+    /** Reads a length prefix and checks that the data it describes ends exactly at {@code end}. */
     private int whole(int lengthBytes, int end) throws Malformed {
         if (part(lengthBytes, end) != end) {
             throw new Malformed();
@@ -197,7 +201,7 @@ final class ClientHelloParser {
         return end;
     }
 
-    /** Reads a length and returns the index where its part ends. */
+    /** Reads a length prefix and returns the end index of the data that follows it. */
     private int part(int lengthBytes, int end) throws Malformed {
         int length = number(lengthBytes, end);
         if (length > end - at) {

@@ -4,12 +4,15 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the ClientHello at the beginning of a connection. The message may span several records, and a record several reads (RFC
- * 8446, 5.1). Consumes nothing, so the bytes can be passed to whoever serves the connection. One per connection; not
- * thread-safe.
+ * Finds the ClientHello at the beginning of a connection. The message may span several TLS records (RFC 8446, 5.1), and
+ * each record may arrive in several reads. No input is consumed, so the bytes can be passed to the handler that serves
+ * the connection. Each connection needs its own instance. Not thread-safe.
  */
 public final class ClientHelloReader {
-    /** Largest size of the records that contain the message. Browsers send 0.5 to 2 KiB, including post-quantum key shares. */
+    /**
+     * Maximum total size of the TLS records that carry the ClientHello. Browsers send 0.5 to 2 KiB, including
+     * post-quantum key shares.
+     */
     public static final int MAX_BYTES = 16 * 1024;
 
     private static final int RECORD_HEADER_BYTES = 5;
@@ -17,7 +20,7 @@ public final class ClientHelloReader {
     private static final int HANDSHAKE_RECORD = 22;
     private static final int CLIENT_HELLO = 1;
 
-    /** What the bytes so far are. */
+    /** The classification of the bytes received so far. */
     public enum State {
         /** More bytes are needed. */
         INCOMPLETE,
@@ -27,9 +30,9 @@ public final class ClientHelloReader {
         CLEAR_TEXT,
         /** Neither TLS nor text. */
         FOREIGN,
-        /** It began like TLS but is malformed. */
+        /** The input starts like TLS but is malformed. */
         MALFORMED,
-        /** It is larger than {@link #MAX_BYTES}. */
+        /** The ClientHello is larger than {@link #MAX_BYTES}. */
         TOO_LARGE
     }
 
@@ -39,13 +42,13 @@ public final class ClientHelloReader {
     /** Offset of the first record that has not been examined. */
     private int nextRecord;
 
-    /** Bytes of the message in the records before it. */
+    /** Number of message bytes in the records examined so far. */
     private int gathered;
 
     /**
      * Examines the received bytes.
      *
-     * @param in all bytes since the beginning of the connection, at each call
+     * @param in all bytes received on the connection so far, including the bytes passed to earlier calls
      */
     public State read(ByteBuf in) {
         if (state == State.INCOMPLETE) {
@@ -110,8 +113,7 @@ public final class ClientHelloReader {
         if (gathered < length) {
             return State.INCOMPLETE;
         }
-        // After a ClientHello the client waits for the server, so nothing may follow it in its last record (RFC 8446,
-        // 5.1).
+        // Reject extra bytes after the ClientHello. The message must end at a record boundary (RFC 8446, 5.1).
         if (gathered > length) {
             return State.MALFORMED;
         }
@@ -133,7 +135,9 @@ public final class ClientHelloReader {
         return bytes;
     }
 
-    /** A letter begins a request line. An empty line before it is allowed (RFC 9112, 2.2). */
+    /**
+     * Returns whether a byte can start an HTTP request, which begins with a letter or an empty line (RFC 9112, 2.2).
+     */
     private static boolean isText(byte first) {
         return first >= 'A' && first <= 'Z' || first >= 'a' && first <= 'z' || first == '\r' || first == '\n';
     }

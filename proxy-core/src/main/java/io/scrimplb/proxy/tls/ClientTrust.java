@@ -15,14 +15,23 @@ import java.util.Set;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * The authorities whose client certificates an application accepts. The JDK validates the path (RFC 5280, 6), but does not search for it,
- * because that runs on the event loop. A chain costs a few checks of signatures, and only with keys that are trusted. Thread-safe.
+ * The CAs whose client certificates an application accepts. Thread-safe.
+ *
+ * <p>Validation runs on the event loop, so it must be cheap. This class therefore finds the path from the client's
+ * certificate to a CA itself, and uses the JDK only to validate that path (RFC 5280, 6). This takes only a few
+ * signature checks, all with keys that are already trusted.
  */
 public final class ClientTrust {
-    /** An authority that changes its key has two certificates for a while. Each costs a check of a signature. */
+    /**
+     * Maximum number of trusted CA certificates with the same subject name. Duplicates occur while a CA changes its
+     * key. They are limited because each may add a signature check for every client.
+     */
     private static final int MAX_OF_ONE_NAME = 3;
 
-    /** A check with a larger key or exponent can take a hundred times as long. BoringSSL has the same limit for the exponent. */
+    /**
+     * Limits on RSA keys, because verification with a larger key or exponent can be a hundred times slower. BoringSSL
+     * has the same exponent limit.
+     */
     private static final int MAX_RSA_BITS = 8192;
 
     private static final int MAX_EXPONENT_BITS = 33;
@@ -53,7 +62,11 @@ public final class ClientTrust {
         }
     }
 
-    /** Version 1 cannot say it. The JDK lets each such certificate sign, also that of a client. */
+    /**
+     * Returns whether a certificate is a CA. X.509 version 1 certificates have no CA flag, so they count as CAs only if
+     * they are self-issued. Without this check, the JDK would let any trusted version 1 certificate sign other
+     * certificates, even if it belongs to an ordinary client.
+     */
     private static boolean isAuthority(X509Certificate one) {
         return one.getBasicConstraints() >= 0
                 || (one.getVersion() < 3 && one.getSubjectX500Principal().equals(one.getIssuerX500Principal()));
@@ -67,9 +80,9 @@ public final class ClientTrust {
     }
 
     /**
-     * Until when it accepts a chain, in milliseconds since 1970; 0 if it does not.
+     * Returns the time, in epoch milliseconds, until which a chain is accepted, or 0 if it is rejected.
      *
-     * @param chain the client's own certificate first, the others in any order
+     * @param chain the client's own certificate, followed by the others in any order
      */
     long acceptsUntil(X509Certificate[] chain) {
         try {
@@ -88,7 +101,7 @@ public final class ClientTrust {
         }
     }
 
-    /** Adds the issuers to a path by their names, checks its signatures from the top down, and returns its authority. */
+    /** Completes a path by matching issuer names, verifies its signatures from the top down, and returns its CA. */
     private X509Certificate complete(List<X509Certificate> path, X509Certificate[] chain) throws CertificateException {
         X509Certificate top = chain[0];
         while (!signers.containsKey(top.getIssuerX500Principal())) {

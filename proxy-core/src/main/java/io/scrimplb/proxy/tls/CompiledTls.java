@@ -16,8 +16,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compiled TLS part of a spec. Immutable. The next one is made from this one and reuses the certificates that stay. Used by
- * ProxyServer under its lock.
+ * The compiled TLS part of a spec. Instances are immutable, and each reuses the unchanged certificates of its
+ * predecessor. Callers must hold the proxy's lock.
  */
 public final class CompiledTls {
     /** RFC 8555, 8.3: base64url without padding, at least 128 bits. The upper limit is our own. */
@@ -138,12 +138,12 @@ public final class CompiledTls {
         return null;
     }
 
-    /** The certificates as event loops read them. */
+    /** Returns the certificate table that event loops read. */
     public CertificateTable table() {
         return table;
     }
 
-    /** What was left out, and why. */
+    /** Returns the parts of the spec that were rejected, with the reasons. */
     public List<SpecProblem> problems() {
         return problems;
     }

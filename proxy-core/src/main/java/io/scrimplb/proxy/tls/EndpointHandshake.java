@@ -16,9 +16,9 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the TLS handshake with an endpoint. The handlers inside learn of the connection once it is secure. They see its end
- * as a normal end only if the endpoint announced it (RFC 8446, 6.1). Otherwise they see a failure, because somebody on the way
- * may have cut off a response.
+ * Monitors the TLS handshake with an endpoint, and activates the handlers for the decrypted data once the handshake
+ * succeeds. If the connection closes without close_notify (RFC 8446, 6.1), those handlers receive an error, because an
+ * attacker may have truncated the response.
  */
 final class EndpointHandshake extends ChannelInboundHandlerAdapter {
     private final Loop loop;
@@ -32,8 +32,8 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
     private boolean closeNotified;
 
     /**
-     * @param timeout for the handshake, from now
-     * @param failed is told why the handshake failed
+     * @param timeout the handshake timeout, measured from now
+     * @param failed called with the cause if the handshake fails
      */
     EndpointHandshake(
             Loop loop, Duration timeout, TlsRecordDecoder records, SslHandler engine, Consumer<Throwable> failed) {
@@ -55,7 +55,7 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        // Passed on after the handshake.
+        // Do not forward channelActive yet. It is fired once the handshake has succeeded.
     }
 
     @Override
@@ -83,7 +83,7 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
         if (!over) {
             over = true;
             cancel();
-            // First, because the end of the channel gives no reason.
+            // Report the cause before closing, because the close event carries no reason.
             failed.accept(cause);
             ctx.close();
         }

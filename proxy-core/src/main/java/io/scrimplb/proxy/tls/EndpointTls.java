@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** TLS settings for the endpoints of one upstream. Immutable; any thread. */
+/** The immutable TLS settings for the endpoints of one upstream. */
 public final class EndpointTls {
     private final EndpointTlsContexts contexts;
     private final Optional<String> serverName;
@@ -28,22 +28,22 @@ public final class EndpointTls {
         return new EndpointTls(contexts, serverName, new EndpointTls(contexts, serverName, null));
     }
 
-    /** The contexts, which upstreams with the same authorities share. */
+    /** Returns the TLS contexts, which are shared by upstreams that trust the same CAs. */
     public EndpointTlsContexts contexts() {
         return contexts;
     }
 
-    /** The same settings, but offering HTTP/1.1 only, for requests that HTTP/2 does not support. */
+    /** Returns a variant that offers only HTTP/1.1, for requests that HTTP/2 cannot carry. */
     public EndpointTls http1() {
         return http1 == null ? this : http1;
     }
 
     /**
-     * Creates the handlers of a connection to an endpoint.
+     * Creates the handlers for an endpoint connection.
      *
-     * @param timeout for the handshake
-     * @param inside handler for the decrypted connection; its channel becomes active after the handshake
-     * @param failed is told why the handshake failed
+     * @param timeout the handshake timeout
+     * @param inside the handler for the decrypted data, which is activated after the handshake
+     * @param failed called with the cause if the handshake fails
      */
     public ChannelHandler handlers(
             Loop loop, InetSocketAddress address, Duration timeout, ChannelHandler inside, Consumer<Throwable> failed) {
@@ -52,15 +52,16 @@ public final class EndpointTls {
             protected void initChannel(Channel channel) {
                 String host = serverName.orElseGet(() -> address.getAddress().getHostAddress());
                 SslContext context = http1 == null ? contexts.http1() : contexts.any();
-                // The port only separates the session caches of endpoints that share a name.
+                // TLS sessions are cached by host and port. Pass a made-up port derived from the endpoint's address, so
+                // that endpoints with the same server name do not share cached sessions.
                 SslHandler engine = context.newHandler(channel.alloc(), host, 1 + (address.hashCode() & 0x7fff_fffe));
                 engine.setHandshakeTimeoutMillis(0);
                 TlsRecordDecoder records = new TlsRecordDecoder();
-                // Passes on complete records, as on the client side.
+                // Split the incoming bytes into complete TLS records.
                 channel.pipeline().addLast(records);
                 // Encrypts and decrypts.
                 channel.pipeline().addLast(engine);
-                // Reports the connection once it is secure.
+                // Reports the connection as active once the TLS handshake has succeeded.
                 channel.pipeline().addLast(new EndpointHandshake(loop, timeout, records, engine, failed));
                 channel.pipeline().addLast(inside);
             }

@@ -12,15 +12,18 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 
 /**
- * The TLS contexts that all upstreams with the same authorities share, so that those are loaded once. Immutable; any thread.
- * The garbage collector frees the native part.
+ * The immutable TLS contexts shared by all upstreams that trust the same CAs, so that the CAs are loaded only once.
+ * Their native memory is freed on garbage collection.
  *
- * @param trust the trusted authorities, without a server name
- * @param any offers HTTP/2 and HTTP/1.1
- * @param http1 offers HTTP/1.1 only
+ * @param trust the trusted CAs, without a server name
+ * @param any the context that offers HTTP/2 and HTTP/1.1
+ * @param http1 the context that offers only HTTP/1.1
  */
 public record EndpointTlsContexts(EndpointTlsSpec trust, SslContext any, SslContext http1) {
-    /** Sessions to resume, over all endpoints of these upstreams: a few per endpoint. About 2 KiB each, so at most 10 MiB. */
+    /**
+     * Session cache size for all endpoints that use these contexts, each of which needs a few entries. At about 2 KiB
+     * per session, the cache takes at most 10 MiB.
+     */
     private static final int MAX_SESSIONS = 5000;
 
     /** The part of a spec that determines the contexts. */

@@ -17,18 +17,18 @@ public final class EndpointTlsException extends IOException {
         return this;
     }
 
-    /** TLS could not be configured for the upstream; the status shows the problem. */
+    /** Returns the exception for an upstream whose TLS settings could not be applied. The status shows the details. */
     public static EndpointTlsException notConfigured() {
         return new EndpointTlsException("its TLS settings do not work; see the status", null);
     }
 
-    /** Uses the message of the certificate check if there is one, else the engine's. */
+    /** Wraps a handshake failure, preferring the message of the certificate check over the engine's message. */
     static EndpointTlsException of(Throwable failure) {
         Throwable at = failure;
         while (at.getCause() != null && !(at instanceof java.security.cert.CertificateException)) {
             at = at.getCause();
         }
-        // The engine's message would contain the endpoint's bytes.
+        // Replace the message of a NotSslRecordException, because it contains the raw bytes that the endpoint sent.
         String message =
                 at instanceof NotSslRecordException ? "it does not speak TLS" : String.valueOf(at.getMessage());
         return new EndpointTlsException(message, failure);

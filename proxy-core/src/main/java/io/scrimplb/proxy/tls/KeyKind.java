@@ -26,7 +26,7 @@ record KeyKind(boolean curve, List<Integer> schemes, int group) {
     private static final List<Integer> ECDSA_SCHEMES = List.of(0x0403, 0x0503, 0x0603);
     private static final List<Integer> RSA_SCHEMES = List.of(0x0804, 0x0805, 0x0806, 0x0401, 0x0501, 0x0601);
 
-    /** All schemes that any key needs. */
+    /** The signature schemes of all supported key types. */
     static final List<Integer> ALL_SCHEMES =
             Stream.of(ECDSA_SCHEMES, RSA_SCHEMES).flatMap(List::stream).toList();
 
@@ -50,7 +50,7 @@ record KeyKind(boolean curve, List<Integer> schemes, int group) {
         if (hello.version13()) {
             return anyOf(schemes, hello.signatureSchemes());
         }
-        // A client without a list accepts what was common in its time (RFC 5246, 7.4.1.4.1; RFC 8422, 4).
+        // Treat a missing list of signature schemes or groups as no restriction (RFC 5246, 7.4.1.4.1; RFC 8422, 4).
         boolean signs = hello.signatureSchemes().isEmpty()
                 || anyOf(curve ? ECDSA_SCHEMES : RSA_SCHEMES, hello.signatureSchemes());
         boolean known = !curve || hello.groups().isEmpty() || hello.groups().contains(group);

@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS contexts of one QUIC port, for the certificates that clients get by TCP. A context is made when a client first needs it, and the
- * garbage collector frees it. There is no early data, which an attacker could replay (RFC 8470). Thread-safe.
+ * The TLS contexts of a QUIC port, which use the same certificates as TCP. Contexts are created on first use and freed
+ * on garbage collection. Early data is disabled because it can be replayed (RFC 8470). Thread-safe.
  *
- * <p>A handshake begins with the context of the default certificate, and moves to another one when the client has named its host. The key
- * exchange and the session tickets stay those of the first context, so all contexts have the same settings.
+ * <p>All contexts must have the same settings. A handshake starts in the default certificate's context, and keeps using
+ * it for key exchange and session tickets even after the server name has selected another.
  */
 public final class QuicContexts {
     /** The application protocol of HTTP/3 (RFC 9114, 3.1). */
@@ -28,8 +28,9 @@ public final class QuicContexts {
     private volatile Cache cache = new Cache(CertificateTable.EMPTY, Map.of());
 
     /**
-     * @param certificates those in force
-     * @param onlyTcp whether the handshake for a host has to fail, so that its clients use TCP. The host is empty if none is named
+     * @param certificates supplies the current certificates
+     * @param onlyTcp tests whether a host's handshake must fail so that clients fall back to TCP; the host is empty if
+     *     the client sent no name
      */
     public QuicContexts(Supplier<CertificateTable> certificates, Predicate<String> onlyTcp) {
         this.certificates = certificates;
@@ -49,7 +50,8 @@ public final class QuicContexts {
 
     private @Nullable QuicSslContext context(String host) {
         CertificateTable table = certificates.get();
-        // Netty does not tell what the client supports. Whoever speaks QUIC knows elliptic curves.
+        // Select the certificate as if the client were a typical browser, because Netty does not expose the real
+        // ClientHello. This may select an EC certificate, which every QUIC client supports.
         ServerCertificate certificate = table.find(ClientHello.ofBrowser(host));
         if (certificate == null) {
             return null;
@@ -74,7 +76,10 @@ public final class QuicContexts {
                 .build();
     }
 
-    /** Forgets the contexts. Their native parts refer to this object, so they would never be collected. */
+    /**
+     * Drops the cached contexts so that they can be garbage collected. Each context refers back to this object from
+     * native code, which forms a cycle that the collector cannot free.
+     */
     public void clear() {
         cache = new Cache(CertificateTable.EMPTY, Map.of());
     }

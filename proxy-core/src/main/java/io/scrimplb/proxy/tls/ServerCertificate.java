@@ -49,9 +49,9 @@ public final class ServerCertificate {
     }
 
     /**
-     * Whether clients accept it for a host (RFC 6125, 6.4; a wildcard stands for one label).
+     * Returns whether the certificate is valid for a host. A wildcard matches one label (RFC 6125, 6.4).
      *
-     * @param host name or IP address, an IPv6 address in brackets
+     * @param host a name or IP address, with IPv6 addresses in brackets
      */
     public boolean isFor(String host) {
         String name = ClientHelloParser.hostName(host);
@@ -82,7 +82,10 @@ public final class ServerCertificate {
         return context;
     }
 
-    /** Creates the handler for one connection. To be called on an event loop, in the turn in which it read the table. */
+    /**
+     * Creates the TLS handler for a connection. Must be called in the same event loop iteration that read the
+     * certificate table.
+     */
     public SslHandler newHandler(ByteBufAllocator allocator, boolean asksForCertificate) {
         return (asksForCertificate ? asking() : context).newHandler(allocator);
     }

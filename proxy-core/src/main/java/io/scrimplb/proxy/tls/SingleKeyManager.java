@@ -14,8 +14,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides one certificate and its key. The certificate is chosen before there is an engine, so nothing is left to choose.
- * Unlike a key store it encrypts nothing with a password, which takes longer than a handshake.
+ * A key manager for a single certificate, which has already been selected by the time the engine is created. It avoids
+ * a key store, whose password-based encryption takes longer than a handshake.
  */
 final class SingleKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "certificate";
@@ -28,7 +28,7 @@ final class SingleKeyManager extends X509ExtendedKeyManager {
         this.keyType = certificate.key().getAlgorithm();
     }
 
-    /** Creates a factory for a context of either engine. */
+    /** Creates a key manager factory for the certificate. The factory works with both TLS implementations. */
     static SimpleKeyManagerFactory factory(CertificateSpec certificate) {
         KeyManager manager = new SingleKeyManager(certificate);
         return new SimpleKeyManagerFactory() {

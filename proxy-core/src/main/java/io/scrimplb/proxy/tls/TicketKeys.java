@@ -8,12 +8,16 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The keys that encrypt session tickets, with which clients resume TLS sessions. All certificates and event loops share them,
- * so a client avoids a full handshake after a certificate was replaced or on another loop. Keys exist in memory only and are
- * replaced regularly: a stolen key does not decrypt older sessions. Called under the lock of ProxyServer.
+ * The keys that encrypt session tickets, with which clients resume TLS sessions. All certificates and event loops use
+ * the same keys, so a client can resume on another loop, or after a certificate has been replaced. The keys exist only
+ * in memory and are rotated regularly, so that a stolen key cannot decrypt older sessions. Callers must hold the lock
+ * of ProxyServer.
  */
 final class TicketKeys {
-    /** A key encrypts for this long and then decrypts for twice as long, so a ticket is valid for at least a day. */
+    /**
+     * How long a key is used to encrypt new tickets. The key is then kept for decryption for two more periods, so a
+     * ticket is valid for at least a day.
+     */
     static final Duration ROTATION = Duration.ofHours(12);
 
     private static final int KEPT = 3;
@@ -21,10 +25,10 @@ final class TicketKeys {
     private static final int BYTES = OpenSslSessionTicketKey.TICKET_KEY_SIZE;
 
     private final SecureRandom random = new SecureRandom();
-    /** Each one has a name, an HMAC key and an AES key, in this order. */
+    /** Each key consists of a name, an HMAC key and an AES key, in that order. */
     private List<byte[]> keys = List.of(fresh());
 
-    /** The first key encrypts, all decrypt. */
+    /** Returns the keys. The first is used for encryption, and all are used for decryption. */
     OpenSslSessionTicketKey[] keys() {
         return keys.stream().map(TicketKeys::parse).toArray(OpenSslSessionTicketKey[]::new);
     }
@@ -34,14 +38,16 @@ final class TicketKeys {
         add(keys);
     }
 
-    /** The keys for another process. */
+    /** Returns copies of the keys for handover to another process. */
     List<byte[]> export() {
         return keys.stream().map(byte[]::clone).toList();
     }
 
     /**
-     * Decrypts also with the keys of another process. A new key encrypts, because otherwise a process that is replaced often
-     * would never have one. Ignores keys of a wrong size.
+     * Adopts another process's keys, so that its tickets can still be decrypted. Keys of the wrong size are ignored.
+     *
+     * <p>New tickets are encrypted with a fresh key. Otherwise, frequent restarts would keep postponing the rotation,
+     * and one key could stay in use forever.
      */
     void inherit(List<byte[]> others) {
         add(others.stream()

@@ -25,7 +25,7 @@ public final class TlsContextFactory {
     private @Nullable TlsLibrary engine;
     private @Nullable CertificateContextFactory forClients;
 
-    /** @param wanted engines by preference; the JDK's is last */
+    /** @param wanted the TLS libraries in order of preference, ending with the JDK's */
     public TlsContextFactory(List<TlsLibrary> wanted) {
         this.wanted = wanted;
     }
@@ -35,7 +35,7 @@ public final class TlsContextFactory {
         return http2 ? HTTP_2_OR_1 : HTTP_1;
     }
 
-    /** Chosen at the first call. */
+    /** Returns the TLS library, which is selected on first use. */
     private TlsLibrary engine() {
         TlsLibrary chosen = engine;
         if (chosen == null) {
@@ -48,7 +48,7 @@ public final class TlsContextFactory {
     /**
      * Creates the TLS settings of an upstream.
      *
-     * @param shared existing contexts by their authorities; new ones are added
+     * @param shared a cache of contexts by trusted CAs, to which new contexts are added
      */
     public EndpointTls forEndpoints(EndpointTlsSpec spec, Map<EndpointTlsSpec, EndpointTlsContexts> shared)
             throws SSLException, GeneralSecurityException {
@@ -76,7 +76,7 @@ public final class TlsContextFactory {
         return tickets.export();
     }
 
-    /** Accepts the session tickets of another process. To be called before the first certificate. */
+    /** Accepts the session tickets issued by another process. Must be called before the first certificate is loaded. */
     public void inheritTicketKeys(List<byte[]> keys) {
         tickets.inherit(keys);
     }
@@ -95,8 +95,9 @@ public final class TlsContextFactory {
     }
 
     /**
-     * Releases certificates that are no longer in the snapshot. An event loop uses a certificate only in the turn in which it
-     * read the snapshot, so they can be released after every loop has begun another turn.
+     * Releases removed certificates once no event loop can still be using them. A loop never keeps a certificate beyond
+     * the task in which it looked it up. It is therefore enough to queue a task on every loop, and release the
+     * certificates when the last one runs.
      */
     public static void releaseLater(List<ServerCertificate> removed, EventLoops loops) {
         if (removed.isEmpty()) {

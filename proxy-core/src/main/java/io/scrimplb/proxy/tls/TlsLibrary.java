@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 public enum TlsLibrary {
     /** BoringSSL from netty-tcnative, for Linux on x86-64 and aarch64 with glibc. */
     OPENSSL("OpenSSL (BoringSSL)", SslProvider.OPENSSL_REFCNT),
-    /** The JDK's own, available everywhere. */
+    /** The JDK's implementation, which is always available. */
     JDK("the JDK", SslProvider.JDK);
 
     private static final Logger log = LoggerFactory.getLogger(TlsLibrary.class);

@@ -38,7 +38,10 @@ final class TlsParameters {
     /** TLS 1.2 suites for RSA certificates. */
     static final List<Integer> RSA_SUITES = List.of(0xc02f, 0xc030, 0xcca8);
 
-    /** The first one resists quantum computers (draft-ietf-tls-ecdhe-mlkem). The JDK's engine has its own list. */
+    /**
+     * The key exchange groups, of which the first is post-quantum (draft-ietf-tls-ecdhe-mlkem). The JDK's engine uses
+     * its own list.
+     */
     static final String[] GROUPS = {"X25519MLKEM768", "x25519", "secp256r1", "secp384r1"};
 
     private TlsParameters() {}
@@ -54,7 +57,7 @@ final class TlsParameters {
                         protocols));
         if (engine == TlsLibrary.OPENSSL) {
             context.option(OpenSslContextOption.GROUPS, GROUPS);
-            // Tasks would run on the same thread and only cost extra calls.
+            // Disable delegated handshake tasks. They would run on the same thread anyway, and only add overhead.
             context.option(OpenSslContextOption.USE_TASKS, false);
         }
         return context;

@@ -7,28 +7,31 @@ import io.scrimplb.proxy.transport.HeldInput;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes complete TLS records to the engine. An incomplete record waits here in a buffer of its own size. Netty's engine
- * handler would keep the read buffer that all connections of the loop share, so a slow client would hold 64 KiB. Also closes
- * connections that renegotiate in TLS 1.2: no client needs that, and it costs a server more than a client.
+ * Passes only complete TLS records to Netty's TLS handler, to save memory. Given an incomplete record, that handler
+ * would retain the whole 64 KiB read buffer for each slow client. This decoder copies an incomplete record into a
+ * buffer of just the right size instead.
+ *
+ * <p>The decoder also closes connections that renegotiate in TLS 1.2. No client needs renegotiation, and it could be
+ * abused because it costs the server more than the client.
  */
 public final class TlsRecordDecoder extends ChannelInboundHandlerAdapter implements HeldInput {
     private static final int HEADER_BYTES = 5;
     private static final int HANDSHAKE_RECORD = 22;
 
-    /** RFC 5246, 6.2.3: 2^14 bytes and 2,048 for the encryption. */
+    /** Maximum record length: 2^14 bytes plus 2,048 bytes of encryption overhead (RFC 5246, 6.2.3). */
     private static final int MAX_LENGTH = (1 << 14) + 2048;
 
     private @Nullable ByteBuf partial;
 
-    /** Whether the data is not TLS. The engine tells the client. */
+    /** Whether the input is not valid TLS. It is then passed on so that the engine reports the error. */
     private boolean broken;
 
     private boolean noHandshakes;
 
     /**
-     * The handshake is complete.
+     * Records that the handshake is complete.
      *
-     * @param version negotiated version; in TLS 1.2 any further handshake record means renegotiation
+     * @param version the negotiated version; in TLS 1.2, any further handshake record is a renegotiation
      */
     public void established(String version) {
         noHandshakes = "TLSv1.2".equals(version);

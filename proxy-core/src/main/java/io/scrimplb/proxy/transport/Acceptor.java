@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Assigns each connection of a listening socket to an event loop: the loop that accepted it, unless that one has clearly more
- * client connections than another one. Compares with one other loop in turn ("power of two choices", Mitzenmacher 2001), so the
- * cost does not grow with the number of loops. Runs on the socket's loop.
+ * Assigns each accepted connection to an event loop. The accepting loop keeps the connection unless it has clearly more
+ * connections than another loop. Only one other loop is compared each time ("power of two choices", Mitzenmacher 2001),
+ * so the cost is independent of the number of loops. Runs on the listening socket's loop.
  */
 final class Acceptor extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
@@ -24,15 +24,20 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     /** Time to wait for further connections before a socket is closed. */
     private static final long QUIET_MILLIS = 1;
 
-    /** A busy socket is closed after this many waits. */
+    /**
+     * Maximum number of times that a listening socket is polled to empty its backlog before closing. Without a limit, a
+     * steady stream of new connections would keep it open forever.
+     */
     private static final int MOST_LOOKS = 100;
 
     /** Pause after a failure. */
     private static final long FAILURE_PAUSE_MILLIS = 1_000;
 
     /**
-     * While a socket is read more often than this, each read takes one connection, which spares the system call that finds no further one.
-     * A loop with longer turns would leave new clients waiting for a turn each, so it takes up to {@link #BATCH}.
+     * If more than this time passes between two reads of the listening socket, the event loop counts as slow. It then
+     * accepts up to {@link #BATCH} connections per read, so that new clients do not pile up.
+     *
+     * <p>Otherwise it accepts one connection per read, because a second accept call would usually find nothing.
      */
     private static final long SHORT_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -52,9 +57,9 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
 
     /**
-     * @param slackDivisor this loop may have one connection more than another one, plus that number divided by this; 0 if
-     *     it may not have more
-     * @param connections creates the first handler of a connection, for the loop that serves it
+     * @param slackDivisor limits the imbalance between loops. If another loop has n connections, this loop may have up
+     *     to {@code n + 1 + n / slackDivisor}. If the divisor is 0, this loop may have up to n
+     * @param connections creates a connection's first handler, given the loop that serves the connection
      */
     Acceptor(Loop own, List<Loop> loops, int slackDivisor, Function<Loop, ChannelHandler> connections) {
         this.own = own;
@@ -72,7 +77,7 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
         loop.connectionOpened();
         try {
             connection.closeFuture().addListener(closed -> loop.connectionClosed());
-            // Netty disables Nagle's algorithm by default.
+            // Configure the socket. There is no need to set TCP_NODELAY, which Netty enables by default.
             EventLoops.limitBuffers(connection);
             loop.memory().watch(connection);
             connection.pipeline().addLast(connections.apply(loop));
@@ -82,7 +87,7 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
                 }
             });
         } catch (RuntimeException e) {
-            // It was never registered, so its close is not reported.
+            // Decrement the connection count here, because the close listener of an unregistered channel never runs.
             loop.connectionClosed();
             dropped(connection, e);
         }
@@ -110,9 +115,8 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Closes the listening socket after the connections that the kernel has completed are accepted; closing resets the others.
-     * A connection in the middle of its TCP handshake cannot be seen from here and is reset. Call {@link
-     * ListeningSockets#refuseNew} first to avoid that.
+     * Accepts the connections in the backlog and then closes the listening socket. Connections still in their TCP
+     * handshake are not visible here and are reset. Call {@link ListeningSockets#refuseNew} first to avoid that.
      */
     void closeWhenEmpty(Channel socket) {
         acceptAtOnce(socket, ListeningSockets.BACKLOG);
@@ -157,8 +161,8 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * A connection could not be accepted, mostly because there are too many open files. Pauses, because the waiting connection
-     * would be reported again immediately.
+     * Pauses accepting after a failure, which is usually caused by too many open files. Otherwise the pending
+     * connection would fail again immediately.
      */
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {

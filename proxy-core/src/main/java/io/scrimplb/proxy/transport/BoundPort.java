@@ -3,26 +3,26 @@ package io.scrimplb.proxy.transport;
 import java.net.InetSocketAddress;
 import java.util.List;
 
-/** The sockets of one TCP or UDP port. One thread at a time, which must be no event loop. */
+/** The sockets of one TCP or UDP port. Methods must not be called concurrently or on an event loop. */
 public interface BoundPort {
     /** The address that is bound; the port is never 0. */
     InetSocketAddress address();
 
-    /** The file descriptors, to pass them to another process. Only for epoll. */
+    /** Returns the file descriptors for handover to another process. Requires epoll. */
     List<Integer> descriptors();
 
-    /** Sets whether another process has the same sockets, and serves the clients that this one leaves. */
+    /** Sets whether another process shares these sockets and serves the clients that this process does not accept. */
     void share(boolean with);
 
     boolean shared();
 
-    /** Serves clients from now on, first those that wait. */
+    /** Starts serving clients, including those already waiting. */
     void accept();
 
     /**
-     * Refuses new connections from now on.
+     * Starts refusing new connections.
      *
-     * @return whether the caller should give handshakes that have begun a moment before it closes the port
+     * @return whether the caller should wait briefly for pending handshakes before closing the port
      */
     boolean refuseNew();
 

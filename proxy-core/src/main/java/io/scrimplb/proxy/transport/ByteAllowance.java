@@ -4,8 +4,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the bytes that wait for a number of holders. No holder takes more than it leaves free ("dynamic threshold", Choudhury and Hahne
- * 1998), so one that stalls does not make the others drop. Thread-safe; threads may exceed the limit by one request each.
+ * Limits the total bytes in a set of queues.
+ *
+ * <p>A queue may grow only while it holds no more than the unused part of the limit ("dynamic threshold", Choudhury and
+ * Hahne 1998). A single stalled queue therefore stops at about half of the limit, and leaves room for the others.
+ *
+ * <p>Thread-safe, although concurrent threads may each exceed the limit by one reservation.
  */
 public final class ByteAllowance {
     private final AtomicLong used = new AtomicLong();
@@ -13,7 +17,7 @@ public final class ByteAllowance {
     private final ByteAllowance root;
     private final long limitBytes;
 
-    /** The whole, which only its {@linkplain #part parts} take from. */
+    /** Creates the root allowance. Bytes may only be reserved through its {@linkplain #part parts}. */
     public ByteAllowance(long limitBytes) {
         this.parent = null;
         this.root = this;
@@ -26,16 +30,17 @@ public final class ByteAllowance {
         this.limitBytes = parent.limitBytes;
     }
 
-    /** The allowance of one holder, or of a group of them. */
+    /** Creates a child allowance for one queue or a group of queues. */
     public ByteAllowance part() {
         return new ByteAllowance(this);
     }
 
-    /** Returns false, and takes nothing, if there is no room. */
+    /** Reserves bytes, or returns false if there is no room. */
     public boolean take(int bytes) {
         long left = limitBytes - root.used.get() - bytes;
         ByteAllowance group = parent;
-        // The last quarter of what a group may have is for its members that hold nothing.
+        // Refuse if this queue, or its group as a whole, holds more than would remain free. For an empty queue, count
+        // only 3/4 of the group's bytes, so that the group's other queues cannot starve it.
         long ofGroup = group == null || group == root ? 0 : group.used.get();
         if (used.get() > left || (used.get() == 0 ? ofGroup / 4 * 3 : ofGroup) > left) {
             return false;
@@ -44,7 +49,7 @@ public final class ByteAllowance {
         return true;
     }
 
-    /** Gives back what was taken. */
+    /** Releases previously reserved bytes. */
     public void release(int bytes) {
         add(-bytes);
     }

@@ -25,7 +25,9 @@ import org.slf4j.LoggerFactory;
 public final class ByteRelay implements Sweepable {
     /** Receives events of a relay, on its event loop. */
     public interface Events {
-        /** For a relay behind a load balancer, which counts the bytes and ends idle connections. */
+        /**
+         * Ignores all events. Used behind a load balancer that already counts the bytes and closes idle connections.
+         */
         Events UNCOUNTED = new Events() {
             @Override
             public void received(int bytes) {}
@@ -37,24 +39,24 @@ public final class ByteRelay implements Sweepable {
             public void ended(Ending ending) {}
         };
 
-        /** Bytes came from the client. */
+        /** Called when bytes arrive from the client. */
         void received(int bytes);
 
-        /** Bytes came from the endpoint, for the client. */
+        /** Called when bytes from the endpoint are forwarded to the client. */
         void sent(int bytes);
 
-        /** Both channels are closed, or close as soon as everything is written. Called exactly once. */
+        /** Called exactly once, when both channels are closed or will close after flushing. */
         void ended(Ending ending);
 
-        /** The relay is still open. Called at every sweep. */
+        /** Called on every sweep while the relay is open. */
         default void lasts(long nowNanos) {}
 
-        /** Whether a trusted proxy has forwarded the session for one of these clients. */
+        /** Returns whether the session came through a trusted proxy and its original client matches the predicate. */
         default boolean isForwardedFor(Predicate<InetAddress> clients) {
             return false;
         }
 
-        /** Bytes of heap that the receiver keeps for the relay. */
+        /** Returns the heap that this listener retains for the relay. */
         default long keptBytes() {
             return 0;
         }
@@ -70,7 +72,7 @@ public final class ByteRelay implements Sweepable {
         ENDPOINT_RESET(ErrorCause.UPSTREAM_RESET),
         /** No data in either direction for too long. */
         IDLE(ErrorCause.TUNNEL_IDLE),
-        /** Closed to keep the memory budget. */
+        /** The relay was closed to stay within the memory budget. */
         EVICTED(ErrorCause.MEMORY_LIMIT),
         BANNED(ErrorCause.BANNED);
 
@@ -86,10 +88,10 @@ public final class ByteRelay implements Sweepable {
         }
     }
 
-    /** How long a closing side may read nothing of what is still to be written. */
+    /** How long a closing relay waits for a peer that is not reading the remaining data. */
     private static final long FLUSH_STALL_NANOS = 60_000_000_000L;
 
-    /** Longest silence after one side has ended its output. */
+    /** Idle timeout after one side has half-closed. */
     private static final long HALF_CLOSED_NANOS = 300_000_000_000L;
 
     private static final Logger log = LoggerFactory.getLogger(ByteRelay.class);
@@ -118,9 +120,10 @@ public final class ByteRelay implements Sweepable {
     private final PausedTransfer download;
 
     /**
-     * Prepares a relay. {@link #start} starts it. No other handler may read from the channels any more.
+     * Creates a relay, which stays inactive until {@link #start} is called. From now on, no other handler may read from
+     * the two channels.
      *
-     * @param idleNanos longest time without data in either direction
+     * @param idleNanos the longest allowed time without data in either direction
      */
     public ByteRelay(Loop loop, Channel client, Channel endpoint, long idleNanos, Events events) {
         this.loop = loop;
@@ -143,14 +146,16 @@ public final class ByteRelay implements Sweepable {
     public void start(ByteBuf fromClient, ByteBuf fromEndpoint) {
         watch.restart(System.nanoTime());
         if (events == Events.UNCOUNTED) {
-            // The load balancer in front knows the clients, and keeps each within its share.
+            // Exempt this connection from the per-client memory limit. It comes from a load balancer, which already
+            // applies that limit to the real clients.
             ClientAddresses.markShared(client);
         }
         loop.addToSweep(this);
         client.pipeline().addLast(clientSide);
         endpoint.pipeline().addLast(endpointSide);
         if (!client.isActive() || !endpoint.isActive()) {
-            // A channel was closed while its handlers were replaced, and nobody else would notice.
+            // End the relay if a channel closed before the handlers above were added, because they missed the close
+            // event.
             fromClient.release();
             fromEndpoint.release();
             end(Ending.CLOSED);
@@ -174,7 +179,7 @@ public final class ByteRelay implements Sweepable {
         endpointSide.resume();
     }
 
-    /** Only outbound handlers, such as TLS, change the bytes that are written. */
+    /** Returns whether a channel has no outbound handler, such as TLS, that could modify written bytes. */
     private static boolean passesBytesAsTheyAre(Channel channel) {
         for (Map.Entry<String, ChannelHandler> handler : channel.pipeline()) {
             if (handler.getValue() instanceof ChannelOutboundHandler) {
@@ -189,7 +194,7 @@ public final class ByteRelay implements Sweepable {
             channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
             channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
         } catch (ChannelException e) {
-            // The socket is closing, which is reported separately.
+            // Carry on. This fails when the socket is closing, and the close event will end the relay.
             log.debug("could not set the options of a socket: {}", e.getMessage());
         }
     }
@@ -204,14 +209,15 @@ public final class ByteRelay implements Sweepable {
             events.lasts(nowNanos);
             clientSide.sweep();
             endpointSide.sweep();
-            // The kernel does not report a reset after the end of input, so a half-closed session must not wait long.
+            // Use a shorter idle timeout once one side has half-closed. The kernel does not report a reset after the
+            // end of input, so that side may be gone without our noticing.
             long allowed = openInputs < 2 ? Math.min(idleNanos, HALF_CLOSED_NANOS) : idleNanos;
             if (watch.still(0, nowNanos) > allowed) {
                 end(Ending.IDLE);
             }
             return;
         }
-        // Pending data may be sent slowly, but it has to move.
+        // The relay has ended but is still flushing data. Reset both channels if the flush stops making progress.
         long mark = LingeringClose.pendingMark(client) * 31 + LingeringClose.pendingMark(endpoint);
         long still = watch.still(mark, nowNanos);
         if (still > FLUSH_STALL_NANOS) {
@@ -268,7 +274,7 @@ public final class ByteRelay implements Sweepable {
         }
     }
 
-    /** A session runs until one of its sides ends it. */
+    /** Does nothing, because a session continues during a drain until the client or the endpoint ends it. */
     @Override
     public void drain() {}
 
@@ -292,7 +298,7 @@ public final class ByteRelay implements Sweepable {
         return ending != null;
     }
 
-    /** Bytes of one side are on their way to the other side. */
+    /** Counts bytes forwarded from one side to the other. */
     void moved(RelaySide from, int bytes) {
         active = true;
         movedBytes += bytes;
@@ -303,7 +309,7 @@ public final class ByteRelay implements Sweepable {
         }
     }
 
-    /** One side is read again, or has to wait until the other side takes more. */
+    /** Records that reading from a side was resumed, or paused by backpressure. */
     void readingChanged(RelaySide side, boolean reading) {
         if (side != endpointSide || ended()) {
             return;
@@ -315,18 +321,18 @@ public final class ByteRelay implements Sweepable {
         }
     }
 
-    /** Pending data was sent. */
+    /** Records that pending data was sent. */
     void progressed() {
         active = true;
     }
 
-    /** This side can be written again. */
+    /** Resumes reading from the opposite side because this side has become writable. */
     void writable(RelaySide side) {
         active = true;
         partner(side).resume();
     }
 
-    /** The other side can no longer be written. */
+    /** Fails the opposite side because it can no longer be written to. */
     void peerFailed(RelaySide side) {
         partner(side).fail();
     }
@@ -335,10 +341,10 @@ public final class ByteRelay implements Sweepable {
         return side == clientSide ? endpointSide : clientSide;
     }
 
-    /** One side has ended its output. Returns whether the relay has ended, which the second one causes. */
+    /** Records that a side has half-closed, and ends the relay if both have. Returns whether the relay has ended. */
     boolean lastInputEnded(RelaySide side) {
         if (side == endpointSide) {
-            // All its data has been read, so none is left in its sockets.
+            // Stop tracking the download's socket memory, because all of the endpoint's data has been read.
             download.end();
         }
         openInputs--;
@@ -373,7 +379,7 @@ public final class ByteRelay implements Sweepable {
                 channel.config().setAutoRead(false);
                 channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
             } else {
-                // The other side must not take an aborted connection for a normal end.
+                // Use a reset so that the peer does not mistake an abort for a normal close.
                 LingeringClose.reset(channel);
             }
         }

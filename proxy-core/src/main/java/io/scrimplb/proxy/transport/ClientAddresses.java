@@ -8,29 +8,37 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses of a client's connection, from its PROXY header if there is one, else from its socket.
+ * The addresses of a client connection, taken from its PROXY header if present and otherwise from the socket.
  *
- * @param client the client's address; null if the connection was reset before anybody asked
- * @param local the address and port that the client connected to; null like the client's
- * @param anonymous whether a proxy in front did not say who its client is. The address is then the proxy's, but request
- *     headers are not trusted, because that client may have written them
+ * <p>If a proxy does not identify its client, the connection is anonymous and the proxy's own address is used. Its
+ * request headers are not trusted, because the unknown client may have written them.
+ *
+ * @param client the client's address, or null if the connection was reset before the address could be read
+ * @param local the address that the client connected to, which may likewise be null
+ * @param anonymous whether the connection comes from a proxy that did not identify its client
  */
 public record ClientAddresses(
         @Nullable InetSocketAddress client, @Nullable InetSocketAddress local, boolean anonymous) {
-    /** Providers give each customer at least such a network (RFC 6177). */
+    /**
+     * IPv6 clients are identified by their /64 prefix, the smallest network that providers assign to a customer (RFC
+     * 6177).
+     */
     private static final int IPV6_NETWORK_BYTES = 8;
 
-    /** Bits of an IPv6 network of 64 bits that a site with a prefix of 48 bits can choose (RFC 6177). */
+    /** The bits of a /64 prefix that a site with a /48 can choose freely (RFC 6177). */
     private static final long SUBNET_BITS = 0xffff;
 
-    /** Stands for the client of all channels that have none. */
+    /** The client key of channels that have no client address. */
     private static final long NOBODY = -1;
 
     private static final AttributeKey<ProxyHeader> HEADER = AttributeKey.valueOf(ClientAddresses.class, "header");
 
     private static final AttributeKey<Boolean> SHARED = AttributeKey.valueOf(ClientAddresses.class, "shared");
 
-    /** The addresses of a client's channel. To be called on its event loop, and for the first time while it is open. */
+    /**
+     * Returns the addresses of a client channel. Must be called on its event loop, and the first call must occur while
+     * the channel is open.
+     */
     public static ClientAddresses of(Channel channel) {
         ProxyHeader header = channel.hasAttr(HEADER) ? channel.attr(HEADER).get() : null;
         if (header != null && header.client() != null) {
@@ -42,14 +50,15 @@ public record ClientAddresses(
                 header != null && header.relayed());
     }
 
-    /** Whether the client is another host, and has an address that is routed in the Internet. */
+    /** Returns whether the client is a remote host with a public address. */
     public boolean isFromTheInternet() {
         if (client == null || local == null || client.getAddress().equals(local.getAddress())) {
             return false;
         }
         InetAddress address = client.getAddress();
         byte[] bytes = address.getAddress();
-        // 2000::/3 has all public IPv6 addresses. VPNs such as Tailscale use 100.64.0.0/10.
+        // An IPv6 address is public if it is in 2000::/3. For IPv4, exclude the local ranges and 100.64.0.0/10, which
+        // VPNs such as Tailscale use.
         return address instanceof Inet6Address
                 ? (bytes[0] & 0xe0) == 0x20
                 : !(address.isLoopbackAddress()
@@ -58,7 +67,7 @@ public record ClientAddresses(
                         || (bytes[0] == 100 && (bytes[1] & 0xc0) == 64));
     }
 
-    /** Identifies a client: an IPv4 address, or an IPv6 network of 64 bits. */
+    /** Returns a key for the client's IPv4 address or IPv6 /64 prefix. */
     public static long network(InetAddress address) {
         byte[] bytes = address.getAddress();
         int length = address instanceof Inet6Address ? IPV6_NETWORK_BYTES : bytes.length;
@@ -69,7 +78,10 @@ public record ClientAddresses(
         return network;
     }
 
-    /** Identifies who gets a fair share of memory and time: an IPv4 address, or an IPv6 network of 48 bits. Threads as for {@link #of}. */
+    /**
+     * Returns the key by which memory and CPU time are shared fairly: the client's IPv4 address or IPv6 /48 prefix. The
+     * threading rules of {@link #of} apply.
+     */
     public static long clientKey(@Nullable Channel channel) {
         InetSocketAddress client = channel == null ? null : of(channel).client();
         if (client == null || client.isUnresolved()) {
@@ -78,7 +90,7 @@ public record ClientAddresses(
         return clientKey(client.getAddress());
     }
 
-    /** The same for an address. */
+    /** Returns the fair-share key of an address: the IPv4 address or the IPv6 /48 prefix. */
     public static long clientKey(InetAddress client) {
         long network = network(client);
         return client instanceof Inet6Address ? network & ~SUBNET_BITS : network;
@@ -89,19 +101,26 @@ public record ClientAddresses(
         return client == null ? "a disconnected client" : client.getHostString();
     }
 
-    /** Notes that the peer of a channel brings many clients, as a trusted proxy does. The share of one client does not apply to it. */
+    /**
+     * Marks a channel as carrying many clients, such as a connection from a trusted proxy. This exempts it from the
+     * per-client memory limit.
+     */
     public static void markShared(Channel channel) {
         channel.attr(SHARED).set(true);
     }
 
-    /** Whether the channel was {@linkplain #markShared marked}, and no PROXY header has named a single client since. */
+    /**
+     * Returns whether the channel was {@linkplain #markShared marked as carrying many clients}, and no PROXY header has
+     * identified a single client since.
+     */
     public static boolean isShared(Channel channel) {
         return channel.hasAttr(SHARED) && channel.attr(SHARED).get();
     }
 
     /**
-     * Whether the channel is {@linkplain #isShared shared}, or comes from this host or a private network. That is how clients arrive through
-     * Docker's userland proxy or a tunnel that nobody has configured as trusted.
+     * Returns whether the channel's address may stand for many clients. That is the case if the channel is {@linkplain
+     * #isShared known to carry many clients}, or comes from this host or a private network. A local address can hide
+     * many clients behind Docker's userland proxy, or behind a tunnel that is not configured as a trusted proxy.
      */
     public static boolean mayBeShared(Channel channel) {
         return isShared(channel) || of(channel).isNearby();

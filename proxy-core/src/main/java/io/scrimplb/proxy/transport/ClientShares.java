@@ -10,12 +10,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps each {@linkplain ClientAddresses#clientKey client} within {@link MemoryBudget#CLIENT_SHARE_BYTES} and {@link
- * MemoryBudget#CLIENT_CEILING_BYTES}, whatever its protocols are. Each event loop has one instance, which runs on that loop and publishes what
- * its clients hold, because the connections of a client are spread over all loops.
+ * Limits the kernel memory that each {@linkplain ClientAddresses#clientKey client} can tie up in stalled transfers, for
+ * all protocols. The limits are {@link MemoryBudget#CLIENT_SHARE_BYTES} and {@link MemoryBudget#CLIENT_CEILING_BYTES}.
+ * Each event loop has one instance, which runs on that loop. A client's connections are spread over all loops, so each
+ * instance publishes its per-client totals for the other loops to read.
  */
 public final class ClientShares {
-    /** The figures of a {@link KernelBacklog}, for one connection or summed over several. */
+    /** The byte counts measured by {@link KernelBacklog}, for one connection or summed over several. */
     private record Usage(long shareBytes, long ceilingBytes, long waitingBytes) {
         static final Usage NONE = new Usage(0, 0, 0);
 
@@ -27,14 +28,21 @@ public final class ClientShares {
         }
 
         /**
-         * Returns the bytes that must fit into the share. If the client exceeds the ceiling, all waiting responses count, because the newest
-         * ones have not had time to stall.
+         * Returns the bytes that count against the client's memory limit.
+         *
+         * <p>Normally, a transfer counts only after it has been stalled for a while. Once the client has exceeded a
+         * second, higher limit (the ceiling), every response that is waiting for the client counts.
+         *
+         * @param overCeiling whether the client has exceeded the ceiling
          */
         long countedBytes(boolean overCeiling) {
             return overCeiling ? waitingBytes : shareBytes;
         }
 
-        /** Returns the part of {@link #countedBytes} that is known not to move. A connection without any is never closed. */
+        /**
+         * Returns the portion of {@link #countedBytes} that is known to be stalled. Only connections with such bytes
+         * may be closed to enforce the client's memory limit.
+         */
         long blockedBytes(boolean overCeiling) {
             return overCeiling ? ceilingBytes : shareBytes;
         }
@@ -42,10 +50,13 @@ public final class ClientShares {
 
     private record Claim(Sweepable holder, Usage usage) {}
 
-    /** What each client held on this loop after the last sweep. Other loops read it, so a map is not changed after it was published. */
+    /**
+     * Each client's usage on this loop as of the last sweep. Other loops read the map, so it is not modified after
+     * publication.
+     */
     private volatile Map<Long, Usage> published = Map.of();
 
-    /** What the responses held that each client has abandoned since the last sweep. */
+    /** The buffered bytes of the responses that each client has abandoned since the last sweep. */
     private final Map<Long, Long> abandoned = new HashMap<>();
 
     private final LongObjectMap<RequestPacer> pacers = new LongObjectHashMap<>();
@@ -56,8 +67,9 @@ public final class ClientShares {
     }
 
     /**
-     * Returns the pacer for the HTTP/1.1 requests and TCP sessions of a client. Use it for one request only, because an idle pacer is dropped.
-     * Connections that {@linkplain ClientAddresses#mayBeShared may bring many clients} are not paced.
+     * Returns the pacer for a client's HTTP/1.1 requests and TCP sessions. Call this again for each request, because
+     * idle pacers are discarded. A connection is not paced if it {@linkplain ClientAddresses#mayBeShared may be shared
+     * by many clients}.
      */
     public RequestPacer pacer(long client) {
         RequestPacer pacer = pacers.get(client);
@@ -68,12 +80,15 @@ public final class ClientShares {
         return pacer;
     }
 
-    /** Whether no later sweep has anything to undo. */
+    /** Returns whether there is no state left for a later sweep to clean up. */
     boolean isAtRest() {
         return pacers.isEmpty() && loop.memory().budget().refused().isEmpty();
     }
 
-    /** Counts an abandoned response, and has the client refused if those since the last sweep exceed the ceiling. */
+    /**
+     * Counts the buffered bytes of a response that the client abandoned. If the client's total since the last sweep
+     * exceeds the per-client hard limit, its new requests are refused for a while.
+     */
     void abandon(long client, long bytes) {
         if (abandoned.size() < PenalizedClients.MAX_CLIENTS
                 && abandoned.merge(client, bytes, Long::sum) > MemoryBudget.CLIENT_CEILING_BYTES) {
@@ -93,11 +108,13 @@ public final class ClientShares {
             if (all.ceilingBytes() > MemoryBudget.CLIENT_CEILING_BYTES) {
                 budget.refused().add(client, nowNanos);
             }
-            // This is also true if another loop has found the excess, and has already closed its part of it.
+            // Consult the list of refused clients, which all event loops share, rather than the total above. The total
+            // may be back under the ceiling only because another loop has started closing this client's connections.
             boolean overCeiling = budget.refused().contains(client);
             claims.sort(Comparator.comparingLong(claim -> claim.usage().blockedBytes(overCeiling)));
             long bytes = here.countedBytes(overCeiling);
-            // Each loop gives up the same fraction of what the client holds there.
+            // Divide the client's limit among the event loops in proportion to their usage, so that every loop frees
+            // the same fraction.
             double allowed =
                     (double) MemoryBudget.CLIENT_SHARE_BYTES * bytes / Math.max(1, all.countedBytes(overCeiling));
             while (bytes > allowed && claims.get(claims.size() - 1).usage().blockedBytes(overCeiling) > 0) {

@@ -35,7 +35,7 @@ public final class ConnectFailures {
         return String.valueOf(cause.getMessage()).contains("Cannot assign requested address");
     }
 
-    /** What this machine lacks for connections to endpoints, and what to do; null if it lacks nothing. */
+    /** Returns a description of a local problem and how to fix it, or null if the failure has no known local cause. */
     static @Nullable String remedy(Throwable cause) {
         if (cause instanceof AdminAddressException) {
             return "it is an admin address; correct the application's port, or change admin-address";

@@ -20,17 +20,20 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and sends the datagrams of one event loop, without a buffer for each. What was read is valid only until its handler returns. Runs on
- * the loop's thread.
+ * Reads and sends an event loop's datagrams using a shared buffer. A received datagram is valid only until its handler
+ * returns. Confined to the event loop.
  */
 public final class DatagramIo {
-    /** Room for the largest datagram. */
+    /** Buffer size that fits the largest possible datagram. */
     public static final int MAX_BYTES = 65_536;
 
-    /** Datagrams that epoll reads with one system call. If it gets fewer, no further call has to find out that the socket is empty. */
+    /**
+     * Number of datagrams that epoll reads per system call. A partial batch shows that the socket is empty, which saves
+     * another call.
+     */
     private static final int BATCH = 4;
 
-    /** Datagrams of one socket before the others have their turn. */
+    /** Maximum number of datagrams read from one socket before other sockets are served. */
     private static final int MAX_PER_TURN = 32;
 
     private final RecvByteBufAllocator reads;
@@ -43,7 +46,7 @@ public final class DatagramIo {
         nioReads = new SharedReads(Unpooled.unreleasableBuffer(memory), true);
     }
 
-    /** Sets how a socket is read. To be called before its first read. */
+    /** Configures a socket to read into the shared buffer. Must be called before the first read. */
     public void prepare(DatagramChannel socket) {
         socket.config()
                 .setRecvByteBufAllocator(socket instanceof UnixChannel ? reads : nioReads)
@@ -55,12 +58,12 @@ public final class DatagramIo {
     }
 
     /**
-     * Sends a datagram now or never. It still belongs to the caller.
+     * Sends a datagram immediately, without queueing. The caller retains ownership of the buffer.
      *
-     * @param datagram in one piece of direct memory
-     * @param to null for a connected socket
-     * @return false if the socket takes no more at the moment
-     * @throws IOException as the kernel reports it
+     * @param datagram a contiguous direct buffer
+     * @param to the recipient, or null for a connected socket
+     * @return false if the datagram was dropped because the socket is full
+     * @throws IOException if the kernel reports an error
      */
     public static boolean send(Channel socket, ByteBuf datagram, @Nullable InetSocketAddress to) throws IOException {
         if (!socket.isOpen()) {
@@ -83,7 +86,10 @@ public final class DatagramIo {
         return length == (to == null ? jdk.write(bytes) : jdk.send(bytes, to));
     }
 
-    /** The JDK sends no empty datagram by a connected socket. So another socket shares its address for a moment; answers go to the first. */
+    /**
+     * Sends an empty datagram from a temporary socket bound to the same address, because the JDK will not send one on a
+     * connected socket. Replies still go to the connected socket.
+     */
     private static void sendEmpty(java.nio.channels.DatagramChannel connected) throws IOException {
         connected.setOption(StandardSocketOptions.SO_REUSEADDR, true);
         try (var other = java.nio.channels.DatagramChannel.open()) {
@@ -105,7 +111,7 @@ public final class DatagramIo {
         private final ByteBuf buffer;
         private final boolean singly;
 
-        /** @param singly for NIO, which reads one datagram after the other before the handlers see the first */
+        /** @param singly true for NIO, which reads several datagrams one by one before passing any to the handlers */
         SharedReads(ByteBuf buffer, boolean singly) {
             super(MAX_PER_TURN);
             this.singly = singly;

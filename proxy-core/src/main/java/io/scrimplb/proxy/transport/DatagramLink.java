@@ -18,32 +18,35 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of one UDP flow to its endpoint: a connected socket, or a stream of a tunnel. {@link Dialer} opens it. Used once, on one event
- * loop.
+ * Connects one UDP flow to its endpoint, through either a connected socket or a tunnel stream. Links are opened by
+ * {@link Dialer}, are not reusable, and are confined to one event loop.
  */
 public final class DatagramLink extends ChannelInboundHandlerAdapter {
-    /** What happens to a link. Each may be called before the method returns that causes it. None follows after the link has ended. */
+    /**
+     * Callbacks for a link. They may be invoked synchronously from the method that causes them, but never after the
+     * link has ended.
+     */
     public interface Events {
-        /** Datagrams can be sent from now on. */
+        /** Called when the link is ready to send datagrams. */
         void opened();
 
         /** @param datagram valid until this method returns */
         void received(ByteBuf datagram);
 
-        /** The link has ended, because it could not be opened or because nothing listens at the endpoint. */
+        /** Called when the link could not be opened, or nothing is listening at the endpoint. */
         void failed(Throwable cause);
 
-        /** The link has ended for a reason that says nothing about the endpoint, such as a lost tunnel. */
+        /** Called when the link ends through no fault of the endpoint, for example because a tunnel was lost. */
         void lost();
     }
 
-    /** The first handler of a tunnel's stream that carries datagrams. It passes on one buffer for each. */
+    /** The first handler of a tunnel stream that carries datagrams. It emits one buffer per datagram. */
     public interface Carrier {
-        /** As {@link DatagramLink#send}. */
+        /** See {@link DatagramLink#send}. */
         boolean send(ByteBuf datagram);
     }
 
-    /** An event of such a stream: the address of the backend's socket, which is on this host. */
+    /** A tunnel stream event that reports the address of the backend's socket when that socket is on this host. */
     public record Source(InetSocketAddress address) {}
 
     private static final String CLOSED = "its UDP port is closed";
@@ -59,7 +62,7 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         this.events = events;
     }
 
-    /** @param links lists this one while it is open and has a socket on this host */
+    /** @param links the registry in which this link is listed while it has an open socket on this host */
     void use(Channel carrying, Map<InetSocketAddress, DatagramLink> links) {
         channel = carrying;
         bySource = links;
@@ -69,8 +72,8 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
     void opened() {
         if (channel instanceof DatagramChannel socket && !ended) {
             if (socket.localAddress().equals(socket.remoteAddress())) {
-                // Nothing listens there, so the kernel was free to choose that port. The socket would get its own
-                // datagrams.
+                // Treat a socket that is connected to itself as a closed endpoint port. The kernel can pick the
+                // endpoint's port as our source port only if nothing is listening on it.
                 fail(new ConnectException(CLOSED));
                 return;
             }
@@ -92,7 +95,7 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Its socket or stream, once it is listed. Any thread. */
+    /** Returns the socket or stream of a registered link. May be called from any thread. */
     Channel channel() {
         return Objects.requireNonNull(channel);
     }
@@ -108,7 +111,10 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         return open;
     }
 
-    /** Sends a datagram, which still belongs to the caller. Returns false if it is dropped; the link may have failed then. */
+    /**
+     * Sends a datagram. The caller retains ownership of the buffer. Returns false if the datagram was dropped, which
+     * may mean that the link has failed.
+     */
     public boolean send(ByteBuf datagram) {
         Channel to = channel;
         if (to == null || !open) {
@@ -125,7 +131,7 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The same for a datagram that has waited in the heap. */
+    /** Sends a datagram that was queued on the heap. Returns false if it was dropped. */
     public boolean send(byte[] datagram) {
         ByteBuf direct = TightAllocator.INSTANCE
                 .directBuffer(Math.max(1, datagram.length))
@@ -137,14 +143,17 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Sets whether a socket is read. If not, datagrams wait in the kernel. A stream is always read. */
+    /**
+     * Enables or disables reading from the socket. While disabled, the kernel queues datagrams. Tunnel streams are
+     * always read.
+     */
     public void read(boolean on) {
         if (open && channel instanceof DatagramChannel socket) {
             socket.config().setAutoRead(on);
         }
     }
 
-    /** The address that the endpoint sees; null unless that is an open socket on this host. */
+    /** Returns the source address that the endpoint sees, or null if it is not an open socket on this host. */
     public @Nullable InetSocketAddress source() {
         return source;
     }
@@ -156,7 +165,10 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
                 : -1;
     }
 
-    /** @param goesOn whether another link may continue the flow. A backend behind a tunnel then keeps its socket for a while */
+    /**
+     * @param goesOn whether another link may continue the flow, in which case a tunnelled backend keeps its socket open
+     *     for a while
+     */
     public void close(boolean goesOn) {
         Channel closing = ended ? null : channel;
         ended = true;
@@ -191,7 +203,10 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Other faults, such as a datagram that is too large for the way, cost only that datagram. */
+    /**
+     * Fails the link if the error shows that the endpoint is unreachable. Other errors, such as an oversized datagram,
+     * only lose that datagram.
+     */
     private void judge(Throwable cause) {
         String said = String.valueOf(cause.getMessage());
         if (cause instanceof ConnectException) {

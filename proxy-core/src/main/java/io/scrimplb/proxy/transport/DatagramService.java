@@ -3,8 +3,8 @@ package io.scrimplb.proxy.transport;
 import java.util.List;
 
 /**
- * Serves the datagrams of one UDP port. Except for {@link #attach}, one thread at a time calls it, which is no event loop and may be
- * blocked.
+ * Serves the datagrams of one UDP port. Methods other than {@link #attach} are called by one thread at a time, outside
+ * the event loops, and may block.
  */
 public interface DatagramService {
     /** The event loops that serve the port. Each local address gets a socket on each of them. */
@@ -17,24 +17,25 @@ public interface DatagramService {
     void attach(DatagramSockets.Socket socket);
 
     /**
-     * Another process is about to read the port, which this one has stopped to do. May be called again, if that process fails.
+     * Exports the port's state after this process has stopped reading and before another process starts. May be called
+     * again if that process fails.
      *
-     * @return what it needs to go on. The descriptors still belong to this process
+     * @return the state needed to resume; its descriptors are still owned by this process
      */
     DatagramState handOver();
 
     /**
-     * This process is about to read the port.
+     * Imports the port's state before this process starts reading.
      *
-     * @param before from {@link #handOver} of the process that did so until now; its descriptors belong to this service. It is
-     *     {@link DatagramState#NONE} if that process has died, or if it was this one and the other has failed
+     * @param before the result of the previous process's {@link #handOver}, whose descriptors this service now owns;
+     *     {@link DatagramState#NONE} if that process has died or this process is reverting a failed handover
      */
     void takeOver(DatagramState before);
 
     /**
-     * Takes no further clients, and ends what is in progress as the protocol allows.
+     * Stops accepting clients and finishes work in progress as the protocol allows.
      *
-     * @param closeSockets to be run once, on any thread, when nothing has to be sent any more
+     * @param closeSockets must be run once, on any thread, when nothing remains to be sent
      */
     void close(Runnable closeSockets);
 }

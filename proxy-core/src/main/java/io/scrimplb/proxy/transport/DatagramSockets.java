@@ -31,26 +31,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sockets of one UDP port. Threads as for {@link BoundPort}, unless a method says otherwise.
+ * The sockets of one UDP port. The threading rules of {@link BoundPort} apply unless a method says otherwise.
  *
- * <p>A client takes an answer only from the address that it has used, and Netty cannot choose the sender at a socket for all addresses. So
- * each address of the host gets sockets of its own, one for each loop of the {@link DatagramService}. A further socket for all addresses
- * gets only what was sent to an address that has none yet, such as a virtual IP that has just come. That address is then bound too.
+ * <p>Each local address gets its own sockets, one per loop of the {@link DatagramService}. A wildcard socket alone
+ * would not work: a reply must come from the address that the client sent to, and Netty cannot set the source address
+ * on such a socket.
  *
- * <p>The sockets share the port by SO_REUSEPORT. As in {@link ListeningSockets}, the first one is bound without it, which fails if another
- * program has the port.
+ * <p>An extra wildcard socket detects new local addresses, such as a virtual IP. When a datagram arrives for one, that
+ * address gets its own sockets too.
+ *
+ * <p>The sockets share the port through SO_REUSEPORT. As in {@link ListeningSockets}, the first socket is bound without
+ * that option, so that binding fails if another program has the port.
  */
 public final class DatagramSockets implements BoundPort {
-    /** Local addresses with sockets of their own. The kernel chooses the sender of answers to what arrives at further ones. */
+    /**
+     * Maximum number of local addresses with dedicated sockets. For any other address, the kernel chooses the source
+     * address of replies.
+     */
     static final int MAX_ADDRESSES = 64;
 
-    /** Each local user can send to millions of loopback addresses, so these leave room for others. */
+    /**
+     * Maximum number of loopback addresses that get their own sockets. Sockets are opened for each address that
+     * receives a datagram, so a local user could otherwise exhaust {@code MAX_ADDRESSES} by sending to 127.0.0.2,
+     * 127.0.0.3 and so on.
+     */
     static final int MAX_LOOPBACK_ADDRESSES = 16;
 
-    /** Asked of the kernel for each direction, which grants up to net.core.rmem_max and wmem_max. */
+    /** The send and receive buffer size requested from the kernel, which caps it at net.core.wmem_max and rmem_max. */
     private static final int KERNEL_BUFFER_BYTES = 2 << 20;
 
-    /** Least time between two searches for new addresses. */
+    /** Minimum interval between scans for new local addresses. */
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final Logger log = LoggerFactory.getLogger(DatagramSockets.class);
@@ -102,9 +112,10 @@ public final class DatagramSockets implements BoundPort {
     }
 
     /**
-     * Uses the sockets of another process, which reads them until it {@linkplain #handOver hands them over}. The socket API must be epoll.
+     * Adopts another process's sockets. That process keeps reading them until the {@linkplain #handOver handover}. The
+     * socket API must be epoll.
      *
-     * @param descriptors at least one. They belong to this object from now on, also after a failure
+     * @param descriptors one or more file descriptors. This method takes ownership of them, even if it fails
      */
     public static DatagramSockets inherit(InetSocketAddress address, List<Integer> descriptors, DatagramService service)
             throws IOException {
@@ -127,18 +138,21 @@ public final class DatagramSockets implements BoundPort {
         return port;
     }
 
-    /** The sockets of a local address; if it has none, the one for all addresses. May be empty. Any thread. */
+    /**
+     * Returns the sockets of a local address, falling back to the wildcard socket. The list may be empty. May be called
+     * from any thread.
+     */
     public List<Socket> at(InetAddress local) {
         List<Socket> own = byAddress.get(local);
         return own != null ? own : byAddress.getOrDefault(address.getAddress(), List.of());
     }
 
-    /** Any thread. */
+    /** May be called from any thread. */
     public DatagramService service() {
         return service;
     }
 
-    /** Any thread. */
+    /** Returns all sockets of this port. May be called from any thread. */
     public List<Socket> all() {
         return byAddress.values().stream().flatMap(List::stream).toList();
     }
@@ -152,7 +166,10 @@ public final class DatagramSockets implements BoundPort {
         return socket;
     }
 
-    /** Opens the sockets that a local address lacks. Does not block. On the first loop, the first of them is open at once. */
+    /**
+     * Opens any missing sockets for a local address without blocking. When called on the first loop, the first socket
+     * is opened immediately.
+     */
     private List<ChannelFuture> bindAddress(InetAddress local) {
         List<ChannelFuture> binding = new ArrayList<>();
         int wanted = api.sharesPorts() ? service.loops().size() : 1;
@@ -171,8 +188,8 @@ public final class DatagramSockets implements BoundPort {
                 binding.add(open(socket, new InetSocketAddress(local, address.getPort()))
                         .addListener(bound -> {
                             if (!bound.isSuccess()) {
-                                // A new IPv6 address cannot be bound for a second. The next datagram for it causes
-                                // another attempt.
+                                // Discard the socket, so that the next datagram for this address triggers a retry. The
+                                // failure may be temporary: a new IPv6 address cannot be bound during its first second.
                                 log.debug(
                                         "cannot bind {}: {}",
                                         local,
@@ -246,7 +263,7 @@ public final class DatagramSockets implements BoundPort {
         }
     }
 
-    /** Any thread. */
+    /** May be called from any thread. */
     @Override
     public InetSocketAddress address() {
         return address;
@@ -302,7 +319,7 @@ public final class DatagramSockets implements BoundPort {
         return false;
     }
 
-    /** The sockets stay open while the service has something to end. */
+    /** Closes the service. The sockets stay open until it has finished its work. */
     @Override
     public void close() {
         service.close(this::closeSockets);
@@ -322,7 +339,8 @@ public final class DatagramSockets implements BoundPort {
             }
         }
         if (mayBlock && api == SocketApi.NIO) {
-            // NIO frees a port at its selector's next turn.
+            // Wait for another iteration of each loop, because NIO releases a closed socket's port only when the
+            // selector runs again.
             service.loops()
                     .forEach(loop -> loop.executor()
                             .schedule(() -> {}, 1, TimeUnit.MILLISECONDS)
@@ -330,14 +348,15 @@ public final class DatagramSockets implements BoundPort {
         }
     }
 
-    /** The first handler of the socket for all addresses. */
+    /** Handles datagrams on the wildcard socket by binding newly seen local addresses. */
     private final class NewAddresses extends ChannelInboundHandlerAdapter {
         private long searchedNanos = System.nanoTime() - SEARCH_NANOS;
 
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {
             if (ctx.channel().config() instanceof EpollDatagramChannelConfig epoll) {
-                // Netty then tells the recipient, but only for IPv4, and only if it reads one datagram at a time.
+                // Make Netty report each datagram's destination address. This works only for IPv4, and only with
+                // batched reads turned off, which a payload size of 0 does.
                 epoll.setIpRecvOrigDestAddr(true).setMaxDatagramPayloadSize(0);
             }
         }
@@ -354,7 +373,8 @@ public final class DatagramSockets implements BoundPort {
                         .forEach(DatagramSockets.this::bindAddress);
             } else if (!local.isAnyLocalAddress() && !byAddress.containsKey(local) && mayTry) {
                 bindAddress(local);
-                // A stranger cannot keep the loop busy with an address that cannot be bound.
+                // If binding failed, delay the next attempt. Otherwise an attacker could keep the loop busy by sending
+                // to an address that cannot be bound.
                 searchedNanos = byAddress.containsKey(local) ? searchedNanos : now;
             }
             List<Socket> own = at(local);

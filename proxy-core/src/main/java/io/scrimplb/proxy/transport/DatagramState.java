@@ -3,13 +3,14 @@ package io.scrimplb.proxy.transport;
 import java.util.List;
 
 /**
- * What the {@link DatagramService} of a port passes to the process that replaces it.
+ * The state that a port's {@link DatagramService} hands over to its replacement process.
  *
- * @param description in a form that only the service knows. A reader must survive that of another version, or of another kind of service
- * @param descriptors open sockets that the description refers to. The receiver gets copies, which it has to close
+ * @param description the state in a service-specific format; readers must tolerate the formats of other versions and
+ *     services
+ * @param descriptors the open sockets that the description refers to; the receiver gets duplicates and must close them
  */
 public record DatagramState(String description, List<Integer> descriptors) {
-    /** Nothing to go on with. */
+    /** An empty state. */
     public static final DatagramState NONE = new DatagramState("", List.of());
 
     public DatagramState {

@@ -5,10 +5,10 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to an endpoint that somebody wants.
+ * A request to connect to an endpoint.
  *
- * @param timeout until it has to stand
- * @param header PROXY header to send first; null for none
+ * @param timeout the connect timeout
+ * @param header the PROXY header to send first, or null
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record Dial(InetSocketAddress endpoint, Duration timeout, byte @Nullable [] header) {}

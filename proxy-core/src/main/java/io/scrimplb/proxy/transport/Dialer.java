@@ -35,17 +35,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one place where endpoints are connected to: by a socket, or through a tunnel if the address is a {@link TunnelAddress}. Callers
- * get a channel that behaves the same either way. Thread-safe.
+ * Opens all endpoint connections, using a tunnel for a {@link TunnelAddress} and a socket otherwise. The resulting
+ * channel behaves the same in both cases. Thread-safe.
  */
 public final class Dialer {
-    /** The tunnels of a proxy. Its channels connect to a {@link TunnelAddress}. Thread-safe. */
+    /** Creates channels through a proxy's tunnels. Each channel connects to a {@link TunnelAddress}. Thread-safe. */
     public interface Tunnels {
-        /** A channel that is yet to be registered with the loop. */
+        /** Creates a tunnel channel, which the caller must register with the loop. */
         Channel newChannel(Loop loop);
 
         /**
-         * The same for a UDP flow, with a {@link DatagramLink.Carrier}.
+         * Creates an unregistered tunnel channel for a UDP flow, with a {@link DatagramLink.Carrier}.
          *
          * @param flow see {@link Dialer#link}
          */
@@ -57,12 +57,13 @@ public final class Dialer {
 
     /** An event on a connection to an endpoint. */
     public enum Event {
-        /** Its tunnel ends soon. It should finish its requests, and get no others. */
+        /** The tunnel will close soon. The connection should finish its current requests and accept no new ones. */
         GOING_AWAY,
 
         /**
-         * The endpoint had sent the bytes that follow before it got the current request, but they were still in the tunnel when the
-         * connection was reused. The connection closes after them.
+         * The bytes that follow are not a response to the current request. The endpoint sent them earlier, but they
+         * were still in transit through the tunnel when the connection was reused. The connection closes after those
+         * bytes.
          */
         EARLIER_INPUT
     }
@@ -78,10 +79,13 @@ public final class Dialer {
     /** The open sockets. */
     private final Map<Ends, Channel> open = new ConcurrentHashMap<>();
 
-    /** The open links that have a socket on this host, by its address. */
+    /** The open UDP links that have a socket on this host, keyed by the socket's address. */
     private final Map<InetSocketAddress, DatagramLink> flows = new ConcurrentHashMap<>();
 
-    /** Whether flows to an endpoint are refused, and since when these are kept. */
+    /**
+     * Caches whether UDP flows to each endpoint are refused. The next field holds the time at which the cache was last
+     * cleared.
+     */
     private final Map<InetSocketAddress, Boolean> verdicts = new ConcurrentHashMap<>();
 
     private volatile long verdictsNanos = System.nanoTime();
@@ -95,22 +99,25 @@ public final class Dialer {
         this.api = api;
     }
 
-    /** Sets the tunnels. Without them, a tunnel's address is one like any other, to which no route leads. */
+    /** Sets the tunnels. Without them, a tunnel address is treated as an ordinary, unroutable address. */
     public void use(Tunnels these) {
         tunnels = these;
     }
 
-    /** Sets the admin addresses, to which no connection is made. The test runs on an event loop for each connection. */
+    /**
+     * Sets the predicate that identifies admin addresses, to which connections are refused. It runs on an event loop
+     * for each connection.
+     */
     public void refuse(Predicate<InetSocketAddress> these) {
         adminAddresses = these;
     }
 
-    /** Whether no connection is made to this endpoint, because it is an admin address. */
+    /** Returns whether connections to the endpoint are refused because it is an admin address. */
     public boolean refuses(InetSocketAddress endpoint) {
         return adminAddresses.test(endpoint);
     }
 
-    /** Whether the endpoint is behind a tunnel that is down. Then nobody knows how it is. */
+    /** Returns whether the endpoint is behind a tunnel that is down, in which case its state is unknown. */
     public boolean lacksTunnel(InetSocketAddress endpoint) {
         Tunnels through = tunnelsTo(endpoint);
         return through != null && !through.isOpen(endpoint.getAddress());
@@ -123,8 +130,8 @@ public final class Dialer {
     /**
      * Connects to an endpoint.
      *
-     * @param handler is told when the connection is made
-     * @param failed is told on the loop why the connection failed
+     * @param handler the handler of the new channel
+     * @param failed called on the loop with the cause if connecting fails
      */
     public ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
         byte[] header = dial.header();
@@ -152,9 +159,9 @@ public final class Dialer {
     }
 
     /**
-     * Opens the link of a UDP flow. To be called on the loop.
+     * Opens the link for a UDP flow. Must be called on the loop.
      *
-     * @param flow a random number. A backend behind a tunnel uses the same socket for all links that have it
+     * @param flow a random flow ID; a tunnelled backend uses one socket for all links with the same ID
      */
     public void link(Loop loop, Dial dial, long flow, DatagramLink link) {
         InetSocketAddress endpoint = dial.endpoint();
@@ -187,9 +194,10 @@ public final class Dialer {
     }
 
     /**
-     * Opens a link with the connected socket of another process. Only for epoll. To be called on the loop.
+     * Opens a link on a connected socket inherited from another process. Requires epoll, and must be called on the
+     * loop.
      *
-     * @param descriptor belongs to the link from now on
+     * @param descriptor the socket, of which the link takes ownership
      */
     public void adopt(Loop loop, int descriptor, InetSocketAddress endpoint, DatagramLink link) {
         DatagramChannel socket = new EpollDatagramChannel(descriptor);
@@ -202,7 +210,10 @@ public final class Dialer {
         });
     }
 
-    /** The test may read a table of all UDP sockets, which is too slow for each flow. No datagram can harm an admin address meanwhile. */
+    /**
+     * A cached version of {@link #refuses}, which may read the table of all UDP sockets and is too slow to call per
+     * flow. A stale result could at worst let datagrams reach an admin address, where they can do no harm.
+     */
     private boolean refusesFlows(InetSocketAddress endpoint, long nowNanos) {
         if (nowNanos - verdictsNanos >= VERDICT_NANOS) {
             verdictsNanos = nowNanos;
@@ -230,7 +241,10 @@ public final class Dialer {
         });
     }
 
-    /** Whether a datagram comes from a link of this dialer, and would go round for ever. That link then fails. Any thread. */
+    /**
+     * Detects a forwarding loop. If a datagram came from one of this dialer's own links, fails that link and returns
+     * true. May be called from any thread.
+     */
     public boolean breakLoop(InetSocketAddress sender, int port) {
         DatagramLink own = flows.get(sender);
         if (own == null || !(own.channel().remoteAddress() instanceof InetSocketAddress to) || to.getPort() != port) {
@@ -240,12 +254,18 @@ public final class Dialer {
         return true;
     }
 
-    /** Whether a connection is one of this dialer. The other end may see it a moment earlier. Any thread. */
+    /**
+     * Returns whether this dialer opened the given connection. The accepting side may see the connection slightly
+     * before it is registered here. May be called from any thread.
+     */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return open.containsKey(new Ends(from, to));
     }
 
-    /** Closes the sockets to these endpoints, whatever they carry. Returns at once. Any thread. */
+    /**
+     * Closes all sockets to the given endpoints, even if they are in use. Does not block, and may be called from any
+     * thread.
+     */
     public void disconnect(Set<InetSocketAddress> endpoints) {
         open.forEach((ends, socket) -> {
             if (endpoints.contains(ends.to())) {
@@ -261,7 +281,10 @@ public final class Dialer {
         });
     }
 
-    /** Lets a connection begin with a PROXY header, which is made when the connection stands. */
+    /**
+     * Wraps a handler so that the connection starts with a PROXY header, which is built once the connection is
+     * established.
+     */
     public static ChannelHandler afterHeader(Function<Channel, byte[]> header, ChannelHandler handler) {
         return new ChannelInitializer<Channel>() {
             @Override
@@ -272,8 +295,10 @@ public final class Dialer {
     }
 
     /**
-     * Prepares sockets to endpoints on a loop. A failed write does not close the channel: an endpoint that refuses a body has often sent
-     * its response before it stopped reading. Netty disables Nagle's algorithm by default.
+     * Creates a bootstrap for endpoint sockets on a loop.
+     *
+     * <p>These sockets stay open after a failed write, so that a response can still be read. For example, an endpoint
+     * may reject an upload by sending an error and refusing the rest of the body.
      */
     Bootstrap sockets(Loop loop, Duration timeout, Consumer<Channel> prepare) {
         ChannelFactory<Channel> channels = () -> {
@@ -299,7 +324,7 @@ public final class Dialer {
     }
 
     private static Bootstrap common(Loop loop, Duration timeout) {
-        // Endpoints are IP addresses. A lookup would block the loop.
+        // Disable DNS resolution, which would block the loop. Endpoints are already IP addresses.
         return new Bootstrap()
                 .disableResolver()
                 .group(loop.executor())
@@ -312,7 +337,7 @@ public final class Dialer {
         return (int) Math.max(1, Math.min(timeout.toMillis(), MAX_TIMEOUT_MILLIS));
     }
 
-    /** Logs at most once a minute what prevents connections on this machine. */
+    /** Logs a local cause of connection failures, at most once a minute. */
     private void logShortage(InetSocketAddress endpoint, Throwable cause) {
         String remedy = ConnectFailures.remedy(cause);
         long before = shortageLoggedNanos.get();
@@ -325,7 +350,7 @@ public final class Dialer {
         }
     }
 
-    /** Lets a connection fail in the same way as one that the endpoint refuses. */
+    /** Fails a connection attempt as if the endpoint had refused it. */
     private static final class Refusal extends ChannelOutboundHandlerAdapter {
         private final ChannelHandler next;
 

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes to a socket and closes it, past Netty's queue. Allowed only while the queue is empty and no handler changes the bytes.
- * Saves the bookkeeping, and the buffer is free when the call returns.
+ * Writes to and closes sockets directly, bypassing Netty's write queue. This is allowed only while the queue is empty
+ * and no handler modifies the bytes. It avoids Netty's bookkeeping, and the buffer can be reused as soon as the call
+ * returns.
  */
 public final class DirectSocket {
     private static final Logger log = LoggerFactory.getLogger(DirectSocket.class);
@@ -38,8 +39,10 @@ public final class DirectSocket {
     }
 
     /**
-     * Closes a channel without TLS that has sent everything, on its event loop. Closing the socket first saves two system calls: Netty asks an
-     * open socket for SO_LINGER, and removes it from the epoll set, which the kernel does by itself.
+     * Closes a channel that has no TLS and no unsent data. Must be called on the channel's event loop.
+     *
+     * <p>Closing the file descriptor before the channel makes Netty skip two unnecessary system calls. One reads
+     * SO_LINGER. The other removes the descriptor from epoll, which the kernel does on close anyway.
      */
     public static void close(Channel channel) {
         if (channel instanceof EpollSocketChannel epoll) {

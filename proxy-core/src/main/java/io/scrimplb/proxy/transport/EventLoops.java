@@ -14,17 +14,20 @@ import org.slf4j.LoggerFactory;
 /** The event loops of a proxy, and the socket API that they use. */
 public final class EventLoops implements AutoCloseable {
     /**
-     * A connection stops reading from the other side when the upper number of bytes waits to be written, and resumes at the
-     * lower one. 64 and 128 KB are enough for a full window on a fast network. With less than 64 MB of direct memory they are
-     * smaller, so that hundreds of slow readers do not use it up.
+     * The write buffer water marks. When a channel's write buffer reaches the high mark, the proxy stops reading from
+     * the opposite connection, and it resumes at the low mark. The marks are normally 64 and 128 KB, which is enough
+     * for a full window on a fast network. If the JVM has less than 64 MB of direct memory, the marks are lower, so
+     * that hundreds of slow readers cannot exhaust that memory.
      */
     static final WriteBufferWaterMark WATER_MARK =
             new WriteBufferWaterMark(ReceiveBuffer.BYTES, 2 * ReceiveBuffer.BYTES);
 
     /**
-     * The size of a {@linkplain ReceiveWindow wide} receive buffer (the kernel doubles it). After the peer has ended its
-     * output, epoll delivers everything in this buffer even if nobody wants to read. So it limits what a slow client's
-     * connection can hold. Half a megabyte is enough for 400 Mbit/s at 10 ms.
+     * The socket receive buffer size for {@linkplain ReceiveWindow fast transfers}. The kernel doubles it to half a
+     * megabyte, which is enough for 400 Mbit/s at a 10 ms round trip.
+     *
+     * <p>A larger buffer would also cost the proxy's own memory. When the sender half-closes, the epoll transport reads
+     * the whole buffer, even if reading is paused for a slow client.
      */
     public static final int RECEIVE_BUFFER_BYTES = 256 * 1024;
 
@@ -50,16 +53,16 @@ public final class EventLoops implements AutoCloseable {
         this.loops = List.copyOf(created);
     }
 
-    /** Limits what may wait in a channel that {@link Dialer} has not made, and makes it use {@link TightAllocator}. */
+    /** Applies the water marks and {@link TightAllocator} to a channel that was not created by {@link Dialer}. */
     public static void limitBuffers(Channel channel) {
         channel.config().setWriteBufferWaterMark(WATER_MARK).setAllocator(TightAllocator.INSTANCE);
     }
 
     /**
-     * Starts event loops on the first socket API that works on this machine. Logs a warning if that is not the first one.
+     * Starts event loops on the first socket API that works on this machine, and logs a warning if it had to fall back.
      *
-     * @param inOrder by preference; {@link SocketApi#NIO}, which always works, is last
-     * @param count number of loops, at least 1
+     * @param inOrder the APIs in order of preference, ending with {@link SocketApi#NIO}, which always works
+     * @param count the number of loops, at least 1
      */
     public static EventLoops start(List<SocketApi> inOrder, int count) {
         StringBuilder excuses = new StringBuilder();
@@ -74,7 +77,8 @@ public final class EventLoops implements AutoCloseable {
                     log.info("using {} on {} event loops", api, count);
                     return started;
                 } catch (IllegalStateException e) {
-                    // It is available, but the loops could not be created, for example for lack of file descriptors.
+                    // The API is available but the loops could not be created, for example for lack of file
+                    // descriptors.
                     missing = SocketApi.reason(e);
                 }
             }
@@ -97,12 +101,10 @@ public final class EventLoops implements AutoCloseable {
         return loops;
     }
 
-    /** The memory that connections may hold. */
     public MemoryBudget memory() {
         return memory;
     }
 
-    /** Makes the connections to endpoints. */
     public Dialer dialer() {
         return dialer;
     }

@@ -11,21 +11,39 @@ import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses the connections of an event loop that are closed when memory is short. The client that holds most loses one, again and again
- * ("longest queue drop", Suter et al. 1998). Times are {@link System#nanoTime()}; not thread-safe.
+ * Selects the connections to close when an event loop is short of memory. It takes one connection at a time, from
+ * clients in this order:
  *
- * <p>An attacker with many addresses holds little with each. So unless one client dominates, connections without a request and stale ones
- * go first, except those of clients that hold far less than the mean. Among a client's connections the stale ones go first, then those with
- * the largest product of bytes and time without progress.
+ * <ol>
+ * <li>Clients that hold more than a quarter of the used memory.
+ * <li>Clients that have idle or stalled connections and use at least half as much memory as the average client. This
+ * catches an attacker who spreads connections over many addresses.
+ * <li>All other clients.
+ * </ol>
+ *
+ * <p>Within each group, the client that uses the most memory comes first ("longest queue drop", Suter et al. 1998).
+ *
+ * <p>A client loses its idle and stalled connections first. Beyond that, connections are ranked by memory use
+ * multiplied by time without progress.
+ *
+ * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 final class EvictionOrder {
-    /** A client dominates if it has more than this part of what is held. */
+    /**
+     * If one client accounts for more than a quarter of the used memory, that client's connections are closed first.
+     */
     private static final int DOMINANT_PART = 4;
 
-    /** After this time without progress, a connection without a request is stale. */
+    /**
+     * A connection that has no request and has made no progress for this long is among the first to be closed when
+     * memory is short.
+     */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The same for the buffers of a request. A steady download shows no progress while the kernel sends what it has. */
+    /**
+     * A request whose buffered data has not moved for this long is among the first to be aborted when memory is short.
+     * The time is long because even a steady download shows no progress while the kernel drains its send buffer.
+     */
     private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final Comparator<Entry> CONNECTIONS = Comparator.<Entry, Boolean>comparing(entry -> entry.stale)
@@ -34,7 +52,10 @@ final class EvictionOrder {
 
     private Map<Sweepable, Entry> entries = new IdentityHashMap<>();
 
-    /** Notes whether a holder has made progress. Only observed holders can be chosen. */
+    /**
+     * Records whether a connection has made progress. Only connections that were passed to this method can be selected
+     * for closing.
+     */
     void observe(Sweepable holder, long nowNanos) {
         Entry entry = entries.get(holder);
         if (entry == null) {
@@ -50,14 +71,17 @@ final class EvictionOrder {
         }
     }
 
-    /** Forgets all holders, and frees the memory of their entries. */
+    /** Forgets all connections, and frees the memory of their entries. */
     void clear() {
         if (!entries.isEmpty()) {
             entries = new IdentityHashMap<>();
         }
     }
 
-    /** Returns holders that together hold at least so many bytes, or all that hold any. */
+    /**
+     * Selects enough connections to free at least {@code bytes} in the given memory area. If that is not possible,
+     * selects every connection that uses memory in that area.
+     */
     List<Sweepable> choose(Area area, long bytes, long nowNanos) {
         Map<Long, Client> clients = new HashMap<>();
         long all = 0;
@@ -98,14 +122,17 @@ final class EvictionOrder {
         long bytes;
     }
 
-    /** A holder, its progress, and its weight in the current choice. */
+    /** A connection with its recent progress, and the values by which it is ranked for closing. */
     private static final class Entry {
         final Sweepable holder;
         final long client;
         long mark;
         long progressNanos;
 
-        /** When it last held no buffers. A connection that was quiet for an hour has not stalled for an hour. */
+        /**
+         * When the connection's buffers were last empty. Only the time after this counts as a stall, so that an idle
+         * period is not mistaken for one.
+         */
         long emptyNanos;
 
         long bytes;

@@ -8,8 +8,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * Event loops that do not die silently. Netty only logs the {@link Error} that ends a loop, and all its connections hang. These loops pass
- * it to the thread's handler of uncaught exceptions, which can end the process.
+ * Event loops that do not die silently. When an {@link Error} ends a loop, Netty only logs it and leaves the loop's
+ * connections hanging. These loops pass the error to the thread's uncaught exception handler, which can end the
+ * process.
  */
 public final class FailFastLoops extends MultiThreadIoEventLoopGroup {
     public FailFastLoops(int count, ThreadFactory threads, IoHandlerFactory io) {

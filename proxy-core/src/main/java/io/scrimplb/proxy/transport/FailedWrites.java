@@ -4,8 +4,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * Keeps a failed write to an application from ending its {@link ByteRelay}. An application that refuses an upload may have answered before
- * it stopped reading. The channel needs {@code AUTO_CLOSE} off.
+ * Keeps a failed write to an application from ending the {@link ByteRelay}. An application that rejects an upload may
+ * have sent a response before it stopped reading, and that response must still be relayed. The channel must have {@code
+ * AUTO_CLOSE} turned off.
  */
 public class FailedWrites extends ChannelInboundHandlerAdapter {
 

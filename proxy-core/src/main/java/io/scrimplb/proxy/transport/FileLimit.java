@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 
 /** The number of files and sockets that this process may have open. */
 public final class FileLimit {
-    /** Assumed where the system does not tell it as Linux does. The limit of a JVM on macOS. */
+    /** The limit assumed on systems without {@code /proc/self/limits}. It is the JVM's limit on macOS. */
     private static final long USUAL = 10_240;
 
     public static final long OPEN_FILES = read();
@@ -19,7 +19,7 @@ public final class FileLimit {
         try {
             Matcher matcher = Pattern.compile("Max open files\\s+([0-9]+)")
                     .matcher(Files.readString(Path.of("/proc/self/limits")));
-            // "unlimited" has no digits.
+            // If the pattern finds no number, the limit is "unlimited".
             return matcher.find() ? Long.parseLong(matcher.group(1)) : Long.MAX_VALUE;
         } catch (IOException | NumberFormatException e) {
             return USUAL;

@@ -5,20 +5,26 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 
 /**
- * Bytes of heap that the fixed parts of a connection count as in the {@link MemoryBudget}. The figures come from class histograms of
- * HotSpot 17 with compressed pointers, rounded up. Whatever a peer can make larger is added by its owner.
+ * Estimated heap sizes of the fixed parts of a connection, in bytes. These amounts are charged to the {@link
+ * MemoryBudget}. They were taken from HotSpot 17 class histograms with compressed pointers, and rounded up. If a peer
+ * controls the size of some memory, the code that holds that memory charges it separately.
  */
 public final class Footprint {
     /** A socket with its pipeline and its handler, or a stream of a tunnel. */
     public static final int SOCKET = 1_900;
 
-    /** A TLS engine with its handlers. BoringSSL takes two thirds of it from the C library, for which the JVM has no limit. */
+    /**
+     * A TLS engine with its handlers. Two thirds of this is BoringSSL's native memory, which the JVM does not limit.
+     */
     public static final int TLS = 8_000;
 
-    /** More during a TLS handshake, from the C library too. */
+    /** Additional native memory during a TLS handshake. */
     public static final int HANDSHAKE = 12_000;
 
-    /** More during a handshake that asks for a client certificate: the engine collects the whole chain. */
+    /**
+     * Additional memory during a handshake that requests a client certificate, because the engine buffers the whole
+     * chain.
+     */
     public static final int CLIENT_CHAIN = 32_000;
 
     /** The codec of an HTTP/2 connection, without its HPACK table. */
@@ -27,22 +33,22 @@ public final class Footprint {
     /** An HTTP/2 stream. */
     public static final int STREAM = 800;
 
-    /** A QUIC connection with its TLS state and the control streams of HTTP/3. Most of it comes from the C library. */
+    /** A QUIC connection with its TLS state and HTTP/3 control streams, mostly in native memory. */
     public static final int QUIC = 48_000;
 
-    /** More during a QUIC handshake. */
+    /** Additional memory during a QUIC handshake. */
     public static final int QUIC_HANDSHAKE = 32_000;
 
     /** An HTTP/3 stream, which is a channel with a pipeline of its own. */
     public static final int QUIC_STREAM = 3_500;
 
-    /** A request or a session, without the bytes of its head. */
+    /** The memory used by one request or session, not counting the bytes of the request head. */
     public static final int EXCHANGE = 1_200;
 
-    /** A UDP flow with its socket, and with one datagram that waits or is kept for another endpoint. */
+    /** A UDP flow with its socket and one datagram that is queued or kept for a retry. */
     public static final int FLOW = 4_200;
 
-    /** The state of zlib for one response. Like that of zstd, it comes from the C library. */
+    /** The zlib state for one response. Like the zstd state, it is in native memory. */
     public static final int GZIP = 270_000;
 
     /** The state of zstd for one response, with a window of 64 KiB. */
@@ -52,12 +58,12 @@ public final class Footprint {
 
     private Footprint() {}
 
-    /** Counts what a TLS connection keeps from its handshake until it closes. */
+    /** Records extra memory that a TLS connection retains from its handshake until it closes. */
     public static void add(Channel channel, int bytes) {
         channel.attr(ADDED).set(bytes);
     }
 
-    /** A socket, with TLS if it has that. To be called on its event loop. */
+    /** Returns the footprint of a socket, including any TLS state. Must be called on its event loop. */
     public static int of(Channel channel) {
         if (channel.pipeline().get(SslHandler.class) == null) {
             return SOCKET;

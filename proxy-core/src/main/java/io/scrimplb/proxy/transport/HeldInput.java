@@ -5,16 +5,22 @@ import io.netty.channel.ChannelHandler;
 
 /** A handler that keeps received bytes before the connection's owner sees them. The owner adds them to {@link Sweepable#heldBytes}. */
 public interface HeldInput extends ChannelHandler {
-    /** Bytes of memory that the kept input takes. */
+    /** Returns the memory used by buffered input. */
     int heldBytes();
 
-    /** Bytes that such a handler of the channel keeps; 0 if there is none. To be called on the channel's event loop. */
+    /**
+     * Returns the bytes buffered by the channel's {@code HeldInput} handler, or 0 if it has none. Must be called on the
+     * channel's event loop.
+     */
     static int of(Channel channel) {
         HeldInput handler = channel.pipeline().get(HeldInput.class);
         return handler == null ? 0 : handler.heldBytes();
     }
 
-    /** Removes such a handler, which frees its input. For a channel that will pass on no more input. */
+    /**
+     * Removes the channel's {@code HeldInput} handler and frees its buffer. Use this when no further input will be
+     * processed.
+     */
     static void discard(Channel channel) {
         HeldInput handler = channel.pipeline().get(HeldInput.class);
         if (handler != null) {

@@ -6,33 +6,44 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.epoll.EpollTcpInfo;
 
 /**
- * What the kernel knows about the host at the other end of a connection. A host acknowledges data and keepalive probes (RFC 9293, 3.8.4)
- * however busy its application is. So missing acknowledgements prove what a late response or a failed connect does not.
+ * Indicates whether the remote host of a connection is still acknowledging packets.
+ *
+ * <p>This tells an unreachable host from a slow application. The host's kernel acknowledges data and keepalive probes
+ * (RFC 9293, 3.8.4) even if the application is too busy to respond.
  */
 public enum HostSilence {
-    /** No acknowledgement is missing. Also for NIO, which cannot tell, and for a tunnel, which closes its streams when it breaks. */
+    /**
+     * No acknowledgements are known to be missing. This is always the result for NIO sockets and tunnel streams, whose
+     * acknowledgements cannot be observed.
+     */
     NONE,
-    /** Some are missing, which may be a short outage. */
+    /** Some acknowledgements are missing, possibly because of a short outage. */
     SHORT,
     /** Nothing was acknowledged for six seconds or more. */
     GONE;
 
     private static final int PROBE_SECONDS = 1;
 
-    /** The largest number that Linux allows. The caller decides when to give up, not the kernel. */
+    /** The highest probe count that Linux allows, so that the caller rather than the kernel decides when to give up. */
     private static final int MAX_PROBES = 127;
 
     private static final TcpKeepAlive PROBING = new TcpKeepAlive(PROBE_SECONDS, PROBE_SECONDS, MAX_PROBES);
 
     private static final int LOST_PROBES = 7;
 
-    /** Linux sends them after 0.2, 0.6, 1.4, 3 and 6.2 s at the earliest. */
+    /**
+     * Number of unanswered retransmissions after which the host is gone. Linux sends them after 0.2, 0.6, 1.4, 3 and
+     * 6.2 s at the earliest.
+     */
     private static final int LOST_RETRANSMISSIONS = 5;
 
-    /** Time for the answer to the last retransmission. */
+    /** How long to wait for the last retransmission to be acknowledged. */
     private static final int ANSWER_MILLIS = 500;
 
-    /** Looks at a connection, on its event loop. The first call starts keepalive probes. Costs two system calls or more. */
+    /**
+     * Queries the kernel about a connection, which takes at least two system calls. The first call enables keepalive
+     * probes. Must be called on the connection's event loop.
+     */
     public static HostSilence of(Channel connection) {
         try {
             if (connection instanceof EpollSocketChannel socket) {

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listening sockets that another process opened and passed to this one, until listeners take them. Both processes then accept
- * connections from the same queue, and none is lost when one of them closes its descriptors. Only for epoll. Not thread-safe.
+ * Holds the listening sockets inherited from another process until listeners claim them. Both processes accept from the
+ * same queue, so no connection is lost when either closes its descriptors. Requires epoll. Not thread-safe.
  */
 public final class InheritedSockets implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(InheritedSockets.class);
@@ -26,13 +26,16 @@ public final class InheritedSockets implements AutoCloseable {
         return new InheritedSockets(Map.of());
     }
 
-    /** The descriptors for an address, which belong to the caller from now on. Empty if there are none. */
+    /**
+     * Removes and returns the descriptors for an address, or an empty list if there are none. The caller takes
+     * ownership.
+     */
     public List<Integer> take(ListenAddress address) {
         List<Integer> taken = descriptors.remove(address);
         return taken == null ? List.of() : taken;
     }
 
-    /** Closes those that nobody took. The other process goes on listening with its own descriptors. */
+    /** Closes the unclaimed descriptors. The other process's descriptors are not affected. */
     @Override
     public void close() {
         descriptors.values().forEach(sockets -> sockets.forEach(InheritedSockets::close));

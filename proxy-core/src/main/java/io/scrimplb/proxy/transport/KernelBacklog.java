@@ -8,57 +8,73 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data that is stuck in the kernel for one client connection: in its own socket, and in the sockets to endpoints that serve only this
- * connection. It is measured at each sweep, but only where something can be queued, so idle connections cost no system call.
+ * Measures the data stuck in kernel buffers for one client connection, including the endpoint sockets that serve only
+ * that connection. Each sweep measures only sockets that may have queued data, so idle connections cost no system
+ * calls.
  *
- * <p>Data that flows does not count, however much it is. The size of the buffers bounds it, and the client pays for it with bandwidth.
- * Times are {@link System#nanoTime()}. Runs on the connection's event loop.
+ * <p>Data that is flowing is not counted, because it is bounded by the buffer sizes and costs the client bandwidth.
+ * Times are {@link System#nanoTime()} values. Runs on the connection's event loop.
  */
 final class KernelBacklog {
-    /** A socket is stuck if it has not moved a quarter of its queues in this time. */
+    /** A socket is "stuck" if it has not transferred a quarter of its queued data in this time. */
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** It is stalled if it has not done so since the last sweep. */
+    /** A socket is "stalled" if it has not transferred a quarter of its queued data since the last sweep. */
     private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
     private static final int MOVED_PART = 4;
 
-    /** Sockets that were empty are measured again when the connection has moved this much. */
+    /**
+     * If a connection's sockets were empty at the last measurement, they are not measured again until the connection
+     * has transferred this many bytes.
+     */
     private static final int UNMEASURED_BYTES = 8 * 1024;
 
     /**
-     * What an application's own socket is assumed to hold while its response is not read. It cannot be measured, but it is ten times what the
-     * proxy holds, and often on the same machine.
+     * Estimated bytes that pile up in an application's send buffer while the proxy is not reading its response. The
+     * proxy cannot measure that buffer, but still charges it to the client. It is about ten times the size of the
+     * proxy's own buffers, and is often on the same machine.
      */
     static final int APPLICATION_BYTES = 600 * 1024;
 
     /**
-     * The estimate for a transfer whose {@link ReceiveWindow} is wide, because the kernel then enlarges the application's send buffer too.
-     * Both estimates are about three quarters of what {@code ss -m} typically shows on loopback.
+     * Estimated bytes in an application's send buffer after the proxy has enlarged its {@link ReceiveWindow}, which
+     * makes that buffer grow too. Like {@code APPLICATION_BYTES}, it is about three quarters of what {@code ss -m}
+     * typically shows on loopback.
      *
-     * <p>It counts for the ceiling when the client holds responses back by flow control although its line is free. If data waits in the
-     * client's socket, the cause may be a gap in the network, which the 16 connections of a download manager should survive.
+     * <p>This higher estimate is used only while the client's socket is empty, which shows that the client itself is
+     * holding the response back. Otherwise, a brief network outage could push a client with many downloads over its
+     * memory limit.
      */
     private static final int WIDE_APPLICATION_BYTES = 1400 * 1024;
 
-    /** With less in the proxy's receive queue, the application has nothing more to send. */
+    /** If the proxy's receive queue holds less than this, the application is assumed to have nothing more to send. */
     static final int FULL_QUEUE_BYTES = 32 * 1024;
 
     /**
-     * A connection has stopped reading if it has taken less than {@link #READING_BYTES} for each waiting response in this time. That is long
-     * enough for a gap in a mobile network.
+     * Within this period, a client must read at least {@link #READING_BYTES} for each waiting response. Otherwise, it
+     * is considered to have stopped reading. The period is long enough to cover a brief mobile network outage.
      */
     private static final long STOPPED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int READING_BYTES = 2 * 1024;
 
-    /** A connection that has not even taken this much has never opened its window, and is not waited for. */
+    /**
+     * A client must have read this many bytes before a pause in reading is tolerated. Below that, it is assumed never
+     * to have opened its flow-control window, and immediately counts as not reading.
+     */
     private static final int FIRST_BYTES = 1024;
 
-    /** A connection shows that it is reading if it takes this much between two sweeps while data waits for it. */
+    /**
+     * A client with pending data is considered to be still reading if it receives this many bytes between two sweeps.
+     */
     private static final int READ_PER_SWEEP_BYTES = 1024;
 
-    /** The longest gap, in sweeps, that a connection can earn by reading. After it, the connection has stopped reading anyway. */
+    /**
+     * The grace period, in sweeps, for a client that stalls after reading steadily. During this period, its buffered
+     * responses do not count against its hard memory limit. The period is as long as {@code STOPPED_NANOS}, after which
+     * any client is considered to have stopped reading.
+     */
     private static final long MAX_EXCUSED_SWEEPS = STOPPED_NANOS / STALLED_NANOS;
 
     private static final AttributeKey<KernelBacklog> OF_CLIENT = AttributeKey.valueOf(KernelBacklog.class, "client");
@@ -76,22 +92,28 @@ final class KernelBacklog {
     private long stalledBytes;
     private int waitingResponses;
 
-    /** What the applications are assumed to hold of the waiting responses. */
+    /** Estimated bytes of the waiting responses that are held in the applications' sockets. */
     private long applicationBytes;
 
     private boolean stopped;
 
-    /** What the connection had transferred at the last sweep, if data was waiting for its line then; otherwise -1. */
+    /**
+     * How many bytes the connection had transferred as of the last sweep, or -1 if that sweep found no data queued for
+     * the client.
+     */
     private long transferredBytes = -1;
 
-    /** For so many more sweeps the connection counts as reading; see {@link #observeReading}. */
+    /**
+     * The remaining grace period, in sweeps, that the client has earned by reading. While it lasts, this connection's
+     * stalled responses do not count against the client's hard memory limit. See {@link #observeReading}.
+     */
     private long excusedSweeps;
 
     private KernelBacklog(long nowNanos) {
         reading.restart(nowNanos);
     }
 
-    /** Returns null if the channel's sockets have never needed measuring. */
+    /** Returns the backlog attached to a client channel, or null if the connection has never needed measuring. */
     static @Nullable KernelBacklog of(@Nullable Channel client) {
         return client != null && client.hasAttr(OF_CLIENT)
                 ? client.attr(OF_CLIENT).get()
@@ -107,7 +129,7 @@ final class KernelBacklog {
         return backlog;
     }
 
-    /** Has a connection measured at the next sweep, even if it shows no progress. */
+    /** Forces a measurement at the next sweep, even if the connection shows no progress. */
     static void measureSoon(Channel client, long nowNanos) {
         create(client, nowNanos).queued = true;
     }
@@ -117,7 +139,10 @@ final class KernelBacklog {
         return socket.hasAttr(OF_SOCKET) && socket.attr(OF_SOCKET).get() != null;
     }
 
-    /** Measures the sockets of a holder. Returns null if they cannot hold anything. */
+    /**
+     * Measures the sockets of a client connection. Returns null if the connection has had so little activity that no
+     * data can be queued.
+     */
     static @Nullable KernelBacklog measure(Sweepable holder, long nowNanos) {
         Channel client = holder.clientChannel();
         if (client == null) {
@@ -149,7 +174,8 @@ final class KernelBacklog {
                 stalledBytes += queues.sendBytes() + pipedBytes(client);
             }
         }
-        // Without waiting responses the step is 0, which restarts the timer.
+        // Find how long the client has gone without reading another readingStep bytes. If no response was waiting, the
+        // step is 0 and the timer restarts.
         long stillNanos = reading.still(mark, readingStep, nowNanos);
         boolean connectionStalls = stillNanos >= STALLED_NANOS;
         boolean lineIsFree = KernelSocket.isAvailable(client) && !wasQueued(client);
@@ -163,9 +189,12 @@ final class KernelBacklog {
     }
 
     /**
-     * Tells a slow line from a client that holds its responses back. On a slow line, data always waits in the client's socket, and some of it
-     * is delivered between two sweeps. Each such sweep excuses the next one too if several responses share the line, because a gap in the
-     * network stalls them all at once.
+     * Grants a grace period to a client that is on a slow link but still reading. During that period, its stalled
+     * responses do not count against its hard memory limit. A client qualifies if its socket has queued data and enough
+     * was delivered since the last sweep.
+     *
+     * <p>The grace period normally lasts one sweep. If several responses are waiting, it builds up over successive
+     * sweeps, because a brief network outage would stall them all at once.
      */
     private void observeReading(Channel client, long mark) {
         boolean measurable = KernelSocket.isAvailable(client);
@@ -174,7 +203,8 @@ final class KernelBacklog {
             excusedSweeps = 0;
             return;
         }
-        // The mark follows the writes to the socket, which can be seconds apart on a slow line.
+        // Prefer the kernel's byte count to the connection's own progress counter. That counter changes only on socket
+        // writes, which can be seconds apart on a slow link.
         long transferred = measurable ? KernelSocket.transferredBytes(client) : mark;
         excusedSweeps = Math.max(0, excusedSweeps - 1);
         if (transferredBytes >= 0 && transferred - transferredBytes >= READ_PER_SWEEP_BYTES) {
@@ -187,7 +217,12 @@ final class KernelBacklog {
         return !socket.config().isAutoRead() || !SendBuffer.isSent(socket);
     }
 
-    /** @param connectionStalls decides for a channel that cannot be measured, such as a stream of a tunnel */
+    /**
+     * Adds the data queued on one endpoint connection to the totals.
+     *
+     * @param connectionStalls whether the client's connection is stalled; used in place of the endpoint's state if that
+     *     cannot be measured, as with a tunnel stream
+     */
     private void addEndpoint(Channel endpoint, boolean connectionStalls, boolean lineIsFree, long nowNanos) {
         KernelSocket.Queues queues = KernelSocket.queues(endpoint);
         boolean measurable = KernelSocket.isAvailable(endpoint);
@@ -231,31 +266,43 @@ final class KernelBacklog {
         return stillNanos >= STALLED_NANOS;
     }
 
-    /** Bytes that wait for the socket in the pipe of a {@link SplicedDirection}. */
+    /**
+     * Returns how many bytes are in the kernel pipe, waiting to be written to the socket. See {@link SplicedDirection}.
+     */
     private static long pipedBytes(Channel socket) {
         ChannelOutboundBuffer waiting = socket.unsafe().outboundBuffer();
         return waiting != null && waiting.current() instanceof FileRegion pipe ? pipe.count() - pipe.transferred() : 0;
     }
 
-    /** Bytes of kernel memory in the sockets that are stuck. */
+    /** Returns the kernel memory, in bytes, of the sockets whose queued data has hardly moved for two seconds. */
     long stuckBytes() {
         return stuckBytes;
     }
 
-    /** Bytes that count for the client's share: what is stuck and, if the connection has stopped reading, what the applications hold. */
+    /**
+     * Returns the bytes that count against the client's normal memory limit. These are the bytes in sockets whose data
+     * has been stuck for a while. If the client has stopped reading, the estimated contents of the applications' send
+     * buffers are added.
+     */
     long shareBytes() {
         return stuckBytes + (stopped ? applicationBytes : 0);
     }
 
-    /** A low estimate of what all waiting responses hold, whether or not they have stalled. It is at least {@link #ceilingBytes()}. */
+    /**
+     * Returns a low estimate of the buffered bytes of all responses that are waiting for the client, whether or not
+     * they have stalled. It is at least {@link #ceilingBytes()}.
+     */
     long waitingBytes() {
         return Math.max(stalledBytes, applicationBytes);
     }
 
     /**
-     * Bytes that count for the client's ceiling: its responses in the stalled sockets, and in the applications behind them. Uploads are left
-     * out, because a short pause of the application is not the client's fault. Nothing counts while the connection is reading, because its
-     * responses then only wait for their turn.
+     * Returns the bytes that count against the client's hard memory limit. These are the bytes of stalled responses, in
+     * both the proxy's and the applications' sockets. Stalled uploads are excluded, because they are the application's
+     * fault.
+     *
+     * <p>The result is 0 while the client is reading, because a stalled response is then only waiting behind other
+     * responses.
      */
     long ceilingBytes() {
         return excusedSweeps > 0 ? 0 : stalledBytes;

@@ -12,17 +12,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates kernel pipes up to a limit. Each uses two file descriptors, which must not be missing when connections are accepted.
- * A relay without a pipe copies. Any thread.
+ * Creates a limited number of kernel pipes. Each pipe uses two file descriptors, and the limit leaves enough
+ * descriptors for connections. A relay that gets no pipe falls back to copying. Thread-safe.
  */
 public final class KernelPipes {
     /**
-     * Half of the pipes that the kernel gives one user at full size: fs.pipe-user-pages-soft is 16384 pages and a pipe has 16,
-     * so 1024. Further pipes would have one or two pages and be useless.
+     * Maximum number of pipes. By default, the kernel gives one user 1024 full-size pipes (fs.pipe-user-pages-soft is
+     * 16384 pages, and a pipe has 16), and this is half of that. Pipes beyond the kernel's limit get only one or two
+     * pages, which makes them useless.
      */
     private static final int MOST = 512;
 
-    /** One pipe per 16 descriptors that the process may have. So pipes use an eighth of them. */
+    /**
+     * One pipe is allowed per this many available file descriptors. A pipe needs two, so pipes use at most an eighth of
+     * all descriptors.
+     */
     private static final int DESCRIPTORS_A_PIPE = 16;
 
     private static final Logger log = LoggerFactory.getLogger(KernelPipes.class);
@@ -115,7 +119,10 @@ public final class KernelPipes {
             return count;
         }
 
-        /** Moves as many bytes as the socket accepts now, and returns whether the pipe is empty. The next normal write reports a failure. */
+        /**
+         * Moves as many bytes as the socket accepts now, and returns whether the pipe is empty. I/O errors are not
+         * thrown here, because the next normal write will report them.
+         */
         boolean offerTo(FileDescriptor socket) {
             try {
                 while (queued > 0) {

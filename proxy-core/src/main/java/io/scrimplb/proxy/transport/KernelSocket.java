@@ -10,13 +10,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The options and statistics of a Linux TCP socket that Netty has no common names for. Only the channels of epoll offer them. For
- * any other channel, or a closed one, settings have no effect and all figures are 0. Each call is a system call on the channel's event loop.
+ * Accesses Linux TCP socket options and statistics that Netty has no portable API for. They are available only on open
+ * epoll channels. For other channels, setters do nothing and getters return 0. Each call makes a system call and must
+ * run on the channel's event loop.
  */
 final class KernelSocket {
     /**
-     * The kernel accepts no more data for a socket while this much has not been sent yet. Data that is on its way is not limited, so a distant
-     * peer loses no speed. Without this limit, a peer that stops reading leaves up to 4 MB in the socket.
+     * Maximum unsent data that the kernel accepts for a socket. Data in flight is not limited, so distant peers lose no
+     * throughput. Without this limit, a peer that stops reading leaves up to 4 MB in the socket.
      */
     private static final int MAX_UNSENT_BYTES = 64 * 1024;
 
@@ -24,8 +25,10 @@ final class KernelSocket {
     private static final int SCARCE_UNSENT_BYTES = 4 * 1024;
 
     /**
-     * Linux sizes a send buffer by the segment size, which is 64 KB on loopback. With smaller segments, a local application whose response is
-     * not read holds 0.6 MB instead of 4 MB. The kernel still passes many segments at once.
+     * The TCP segment size for loopback connections, where the default is 64 KB. Linux derives the send buffer size
+     * from the segment size, so a smaller value saves memory. When the proxy stops reading a local application's
+     * response, only 0.6 MB is buffered instead of 4 MB. Transfers stay efficient, because the kernel still passes many
+     * segments at once.
      */
     private static final int LOOPBACK_SEGMENT_BYTES = 7_000;
 
@@ -37,12 +40,12 @@ final class KernelSocket {
     private static final int TCP_INFO = 11;
     private static final int TCP_NOTSENT_LOWAT = 25;
 
-    // Offsets in the array of SO_MEMINFO, and the size that is needed of it.
+    // Offsets into the SO_MEMINFO array, and the number of bytes to read.
     private static final int RMEM_ALLOC = 0;
     private static final int WMEM_QUEUED = 20;
     private static final int MEMINFO_BYTES = 24;
 
-    // Offsets in struct tcp_info, and the size that is needed of it.
+    // Offsets into struct tcp_info, and the number of bytes to read.
     private static final int BYTES_ACKED = 120;
     private static final int BYTES_RECEIVED = 128;
     private static final int NOTSENT_BYTES = 144;
@@ -75,7 +78,10 @@ final class KernelSocket {
         set(channel, TCP_MAXSEG, LOOPBACK_SEGMENT_BYTES);
     }
 
-    /** Sets the largest window that the socket announces. It does not follow a receive buffer that is enlarged after connecting. */
+    /**
+     * Sets the largest window that the socket advertises. The kernel does not raise this limit when the receive buffer
+     * is enlarged after connecting.
+     */
     static void setMaxWindow(Channel channel, int bytes) {
         set(channel, TCP_WINDOW_CLAMP, bytes);
     }
@@ -85,7 +91,7 @@ final class KernelSocket {
         return new Queues(memory.getInt(RMEM_ALLOC), memory.getInt(WMEM_QUEUED));
     }
 
-    /** Bytes that have arrived from the peer, plus those that it has acknowledged. */
+    /** Returns the number of bytes received, plus the number of sent bytes that the peer has acknowledged. */
     static long transferredBytes(Channel channel) {
         ByteBuffer info = get(channel, SOL_TCP, TCP_INFO, INFO_BYTES);
         return info.getLong(BYTES_ACKED) + info.getLong(BYTES_RECEIVED);

@@ -11,12 +11,16 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 
 /**
- * Closes a connection after its last response. First waits until everything is written. If the client may still be sending, it
- * then ends the output and discards what comes for a while, so that no reset destroys the response (RFC 9112, 9.6). It also
- * stays open while the kernel has unsent data, so that this counts in the {@link MemoryBudget}.
+ * Closes a connection after its last response has been written.
+ *
+ * <p>Closing while the client is still sending causes a TCP reset, which can destroy the response (RFC 9112, 9.6). If
+ * that is possible, this handler shuts down only the output, and discards input for a while before it closes.
+ *
+ * <p>The connection also stays open while the kernel has unsent data, because the {@link MemoryBudget} cannot measure a
+ * closed socket.
  */
 public final class LingeringClose extends SweepableHandler {
-    /** Longest silence of the client after the output has ended. */
+    /** How long to linger without input from the client after the output has been shut down. */
     public static final long SILENCE_NANOS = 2_000_000_000L;
 
     /** How long the client may continue to send. */
@@ -38,10 +42,10 @@ public final class LingeringClose extends SweepableHandler {
     }
 
     /**
-     * Closes a channel whose own handler has left the pipeline. Must run on the event loop.
+     * Closes a channel whose protocol handler has been removed. Must run on the event loop.
      *
      * @param lingers whether the client may still be sending
-     * @param stallNanos how long the client may read nothing of what is written
+     * @param stallNanos how long to wait for a client that is not reading
      */
     public static void of(Loop loop, Channel channel, boolean lingers, long stallNanos) {
         LingeringClose closing = new LingeringClose(loop, channel, lingers, stallNanos);
@@ -54,8 +58,8 @@ public final class LingeringClose extends SweepableHandler {
     }
 
     /**
-     * Closes a channel with a reset, so that the other side sees a failure and not a normal end. With TLS the engine is
-     * bypassed: it would announce a normal end (RFC 8446, 6.1) and wait for the other side to read it.
+     * Closes a channel with a reset, so that the peer sees a failure instead of a normal close. Any TLS engine is
+     * bypassed, because it would send close_notify (RFC 8446, 6.1) and wait for the peer to read that message.
      */
     public static void reset(Channel channel) {
         discardOnClose(channel);
@@ -63,7 +67,7 @@ public final class LingeringClose extends SweepableHandler {
         if (encryption == null) {
             channel.close();
         } else {
-            // Starts before the engine's handler.
+            // Closing through this context skips the TLS handler.
             encryption.close();
         }
     }
@@ -75,7 +79,10 @@ public final class LingeringClose extends SweepableHandler {
         }
     }
 
-    /** Closes a channel whose data is of no use any more. If some of it waits, the channel is reset, which also frees the kernel's buffer. */
+    /**
+     * Closes a channel whose data is no longer needed. If data is pending, the channel is reset, which also frees the
+     * kernel's buffer.
+     */
     public static void abandon(Channel channel) {
         if (pendingBytes(channel) > 0 || KernelBacklog.wasQueued(channel)) {
             reset(channel);
@@ -84,32 +91,39 @@ public final class LingeringClose extends SweepableHandler {
         }
     }
 
-    /** Whether the kernel still waits for the peer to take data. After a close, no budget would count it. Costs a system call. */
+    /**
+     * Returns whether the kernel still has unsent data for the channel. Closing the channel would leave that data in
+     * memory, where the memory budget could no longer count it. Makes a system call.
+     */
     public static boolean waitsInKernel(Channel channel) {
         return KernelSocket.unsentBytes(channel) > 0;
     }
 
     /**
-     * A number that changes when pending bytes were sent, and not when more are added. Only the change has a meaning. It changes
-     * after a whole buffer of up to 64 KiB was sent, so a client that reads less than that within a deadline counts as stalled.
+     * Returns an opaque value that changes when pending bytes are sent, but not when more are queued. It changes only
+     * after a whole buffer of up to 64 KiB is sent, so a client that reads less than that within a timeout counts as
+     * stalled.
      */
     public static long pendingMark(Channel channel) {
-        // Tells which buffer is the oldest. The number of pending bytes would also change with each answer to a PING.
-        // Small buffers are reused, but a false stall needs the same one in front at every sweep of a deadline.
+        // Detect progress by a change of the oldest queued buffer. The number of pending bytes would not work, because
+        // a client could change it without reading, by triggering PING replies.
+        //
+        // Buffers are reused, so the same one may occasionally be seen twice despite progress. That is harmless unless
+        // it happens at every check until the timeout.
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         Object oldest = waiting == null ? null : waiting.current();
         return oldest == null ? -1 : System.identityHashCode(oldest);
     }
 
-    /** Number of bytes that wait in a channel. */
+    /** Returns the number of bytes in a channel's write queue. */
     public static long pendingBytes(Channel channel) {
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         return waiting == null ? 0 : waiting.totalPendingWriteBytes();
     }
 
     /**
-     * Ends the output of a channel. With TLS the end is announced first, because the other side could not tell it from an
-     * aborted connection.
+     * Shuts down a channel's output. With TLS, close_notify is sent first so that the peer does not see an aborted
+     * connection.
      */
     public static void endOutput(Channel channel) {
         SslHandler encryption = channel.pipeline().get(SslHandler.class);
@@ -128,7 +142,7 @@ public final class LingeringClose extends SweepableHandler {
         if (channel.pipeline().get(SslHandler.class) == null) {
             linger();
         } else {
-            // The engine may be in the middle of what was read last.
+            // Shut down the output in a later task, because the TLS engine may still be processing the last read.
             channel.eventLoop().execute(this::linger);
         }
     }
@@ -140,15 +154,15 @@ public final class LingeringClose extends SweepableHandler {
         flushed = true;
         flushedNanos = System.nanoTime();
         watch.restart(flushedNanos);
-        // First in the pipeline, so that nothing is decrypted any more. OpenSSL's engine fails on data that comes
-        // after its output has ended, and its handler would close the connection immediately.
+        // Discard input at the start of the pipeline, before it is decrypted. OpenSSL's engine fails if data arrives
+        // after output has been shut down, and the TLS handler would then close the connection immediately.
         channel.pipeline().addFirst(new Discarding());
         HeldInput.discard(channel);
         endOutput(channel);
         channel.config().setAutoRead(true);
     }
 
-    /** Discards what comes after the output has ended. */
+    /** Discards input that arrives after the output has been shut down. */
     private final class Discarding extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -157,7 +171,7 @@ public final class LingeringClose extends SweepableHandler {
         }
     }
 
-    /** Discards what comes before the output has ended. */
+    /** Discards input that arrives before the output is shut down. */
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ReferenceCountUtil.release(message);

@@ -46,18 +46,21 @@ import org.slf4j.LoggerFactory;
  * this one, because its first socket does not set it.
  */
 public final class ListeningSockets implements BoundPort {
-    /** Connections that wait to be accepted, per socket. The kernel limits it to net.core.somaxconn. */
+    /** The accept backlog of each socket. The kernel caps it at net.core.somaxconn. */
     static final int BACKLOG = 4096;
 
-    /** Longest time to bind or close a socket. */
+    /** Timeout for binding or closing a socket. */
     static final long TIMEOUT_MILLIS = 5_000;
 
-    /** Attempts to bind a port that is in use, before it is taken for another program's: a tenth of a second. */
+    /** Number of bind attempts, spanning about 0.1 s, before a busy port is assumed to belong to another program. */
     private static final int CLAIM_ATTEMPTS = 10;
 
     private static final long CLAIM_PAUSE_NANOS = 10_000_000L;
 
-    /** See {@link Acceptor}. A loop may have an eighth more connections than another one before any are passed on. */
+    /**
+     * An event loop may have an eighth more connections than another loop. Beyond that, it hands new connections over;
+     * see {@link Acceptor}.
+     */
     private static final int SHARED_SLACK_DIVISOR = 8;
 
     // From Linux's asm-generic/socket.h.
@@ -80,10 +83,10 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Binds and accepts connections. Blocks, so it must not run on an event loop.
+     * Binds the address and starts accepting connections. Blocks, so it must not run on an event loop.
      *
-     * @param connections creates the first handler of a connection. Called on the loop that accepted it, with the loop that
-     *     serves it
+     * @param connections creates the first handler of a connection. The function runs on the accepting loop. Its
+     *     argument is the loop that will serve the connection
      * @throws IOException if the address cannot be bound
      */
     public static ListeningSockets bind(
@@ -108,13 +111,13 @@ public final class ListeningSockets implements BoundPort {
         if (count > 1) {
             try {
                 first.channel().config().setOption(UnixChannelOption.SO_REUSEPORT, true);
-                // The system may have chosen the port.
+                // Bind the other sockets to the first socket's actual port, in case port 0 was requested.
                 InetSocketAddress same = new InetSocketAddress(wanted.getAddress(), bound.getPort());
                 for (Loop loop : loops.loops().subList(1, count)) {
                     sockets.add(bindOne(loops, loop, same, true, slackDivisor, connections, accepts));
                 }
             } catch (IOException | RuntimeException e) {
-                // All loops still serve connections, but less evenly.
+                // Continue with fewer sockets. All loops still get connections, but the load is spread less evenly.
                 log.warn(
                         "only {} of {} sockets could listen on {}: {}",
                         sockets.size(),
@@ -127,10 +130,10 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Listens with sockets of another process, which may go on listening with them. They are {@linkplain #share shared} at first.
-     * The socket API must be epoll. Blocks, so it must not run on an event loop.
+     * Listens on sockets inherited from another process, which may keep using them. They start out as {@linkplain
+     * #share shared}. This method requires epoll, and blocks, so it must not run on an event loop.
      *
-     * @param descriptors at least one. They belong to this object from now on, also after a failure
+     * @param descriptors one or more descriptors, of which this method takes ownership even if it fails
      */
     public static ListeningSockets inherit(
             EventLoops loops,
@@ -140,8 +143,8 @@ public final class ListeningSockets implements BoundPort {
             boolean accepts)
             throws IOException {
         int count = loops.loops().size();
-        // The other process may have had another number of loops. Two sockets on one loop are better than a closed one,
-        // because the kernel would reset the connections that wait there.
+        // The other process may have had a different number of loops. If there are more sockets than loops, give some
+        // loops several sockets, because closing a socket would reset its queued connections.
         int slackDivisor = descriptors.size() < count ? 0 : SHARED_SLACK_DIVISOR;
         List<Socket> sockets = new ArrayList<>(descriptors.size());
         ListeningSockets inherited = new ListeningSockets(loops, address, sockets);
@@ -161,8 +164,8 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Binds the first socket. A socket that was just closed can still hold the port for a moment, because NIO releases it
-     * only at the selector's next turn.
+     * Binds the first socket, retrying briefly if the port is in use. With NIO, a socket that was just closed holds its
+     * port until the selector runs again.
      */
     private static Socket bindFirst(
             EventLoops loops,
@@ -197,7 +200,7 @@ public final class ListeningSockets implements BoundPort {
         try {
             channel = loops.api().newServer();
             channel.config().setOption(ChannelOption.SO_BACKLOG, BACKLOG);
-            // Connections in TIME_WAIT after a restart do not block the port.
+            // Allow binding even if connections from before a restart are still in TIME_WAIT.
             channel.config().setOption(ChannelOption.SO_REUSEADDR, true);
             if (joins) {
                 channel.config().setOption(UnixChannelOption.SO_REUSEPORT, true);
@@ -222,7 +225,7 @@ public final class ListeningSockets implements BoundPort {
         try {
             channel.config().setAutoRead(accepts);
             KernelSocket.limitUnsent(channel);
-            // The acceptor decides how many connections a read takes.
+            // Let the Acceptor decide how many connections to accept per read event.
             channel.config()
                     .setRecvByteBufAllocator(new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false));
             Acceptor acceptor = new Acceptor(loop, loops.loops(), slackDivisor, connections);
@@ -278,8 +281,8 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Sets whether another process listens with the same sockets. Then they are just closed here, since the other one accepts the
-     * connections that wait, and new ones.
+     * Sets whether another process listens on the same sockets. Shared sockets are closed without draining their
+     * backlog, because the other process accepts those connections.
      */
     @Override
     public void share(boolean with) {
@@ -296,11 +299,14 @@ public final class ListeningSockets implements BoundPort {
         sockets.forEach(socket -> socket.channel().config().setAutoRead(true));
     }
 
-    /** Lets new connections wait in the kernel for a time, or until {@link #accept}. Blocks, so it must not run on an event loop. */
+    /**
+     * Stops accepting for the given time, or until {@link #accept} is called. The kernel queues new connections
+     * meanwhile. Blocks, so it must not run on an event loop.
+     */
     public void pause(Duration time) {
         for (Socket socket : sockets) {
             Channel channel = socket.channel();
-            // From another thread, Netty would still accept one connection.
+            // Pause on the socket's own event loop. From another thread, Netty would accept one more connection first.
             channel.eventLoop()
                     .submit(() -> channel.config().setAutoRead(false))
                     .awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
@@ -311,13 +317,14 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Refuses new connections from now on, while TCP handshakes that have begun still complete. Closing a listening socket would reset
-     * those, and under load there is always one.
+     * Refuses new connections from now on, but lets TCP handshakes in progress complete. Closing the listening socket
+     * instead would reset those handshakes, and under load some handshake is always in progress.
      *
-     * <p>The sockets are bound to a network interface that does not exist, so that no SYN finds them. Linux allows that without
-     * privileges since 5.7. A handshake keeps the interface that it began with.
+     * <p>This works by binding the sockets to a network interface that does not exist, so that no new SYN matches them.
+     * Linux allows that without privileges since 5.7. A handshake in progress keeps the interface that it began with.
      *
-     * @return false if the system does not support it, or if another process wants the connections
+     * @return false if the system does not support this, or if another process shares the sockets and still accepts
+     *     connections
      */
     @Override
     public boolean refuseNew() {
@@ -349,8 +356,8 @@ public final class ListeningSockets implements BoundPort {
         for (Socket socket : sockets) {
             socket.channel().closeFuture().awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
             if (loops.api() == SocketApi.NIO) {
-                // The JDK releases the port at the selector's next turn. A timer that runs proves that the turn is
-                // over.
+                // The JDK releases the port only when the selector next runs. Wait for a scheduled task, which runs
+                // after the selector has done so.
                 socket.channel()
                         .eventLoop()
                         .schedule(() -> {}, 1, TimeUnit.MILLISECONDS)

@@ -18,13 +18,20 @@ import org.slf4j.LoggerFactory;
  * and {@link #close}.
  */
 public final class Loop {
-    /** Time between two sweeps. A missed deadline is noticed this late at most. */
+    /** Interval between sweeps, which is also the maximum delay in detecting a timeout. */
     public static final long SWEEP_MILLIS = 250;
 
-    /** A sweep may judge by a poll that is this old. A third of the shortest deadline, which is that of a connection. */
+    /**
+     * If the sockets were last polled longer ago than this, they are polled again before timeouts are checked.
+     * Otherwise, a pause of this process could time out a peer whose response has already arrived. The value is a third
+     * of the proxy's shortest timeout.
+     */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** A loop that is always slow must sweep too. */
+    /**
+     * Maximum number of times that the timeout check is postponed to poll the sockets again. The limit ensures that a
+     * loop that is always slow still checks timeouts.
+     */
     private static final int MAX_POLLS = 4;
 
     /** Time between two log lines about failed sweeps. One fault may affect thousands of connections. */
@@ -44,7 +51,7 @@ public final class Loop {
     private Sweepable[] swept = new Sweepable[64];
     private int sweptCount;
 
-    /** Whether a sweep is planned. A loop with nothing to sweep has no timer. */
+    /** Whether a sweep is scheduled. A loop with nothing to sweep has no timer. */
     private boolean sweeping;
 
     private long nowNanos = System.nanoTime();
@@ -83,7 +90,7 @@ public final class Loop {
         }
     }
 
-    /** How the loop's UDP flows are read. Takes its memory at the first call. */
+    /** Returns the loop's datagram reader, whose buffer is allocated on first use. */
     public DatagramIo datagrams() {
         if (datagrams == null) {
             datagrams = new DatagramIo();
@@ -91,7 +98,7 @@ public final class Loop {
         return datagrams;
     }
 
-    /** Checks the loop's connections before they are reused. Takes its memory at the first call. */
+    /** Returns the helper that checks connections for unread input before reuse. It is allocated on first use. */
     public UnreadInput unreadInput() {
         if (unreadInput == null) {
             unreadInput = new UnreadInput();
@@ -109,7 +116,7 @@ public final class Loop {
         receiving.readSmallPieces(small);
     }
 
-    /** The buffer for what the loop's channels send. */
+    /** Returns the shared send buffer for plaintext channels. */
     public SendBuffer sending() {
         return sending;
     }
@@ -124,21 +131,22 @@ public final class Loop {
         return encrypting;
     }
 
-    /** Reads the clock. Called at the beginning of each event. Everything in that event uses {@link #now}. */
+    /** Reads the clock and caches the time. Called at the start of each event, whose handlers then use {@link #now}. */
     public long tick() {
         nowNanos = System.nanoTime();
         return nowNanos;
     }
 
     /**
-     * Time of {@link System#nanoTime()} when the current event began, or at worst that of the last sweep. Reading the clock for
-     * every timestamp of a request would cost more than parsing the request.
+     * Returns a cached {@link System#nanoTime()} value, taken at the start of the current event or, at worst, at the
+     * last sweep. A request needs many timestamps, and reading the clock for each would cost more than parsing the
+     * request.
      */
     public long now() {
         return sweeping ? nowNanos : System.nanoTime();
     }
 
-    /** Index of this loop, from 0, and of its counters. */
+    /** Returns this loop's zero-based index, which also selects its counters. */
     public int index() {
         return index;
     }
@@ -147,7 +155,10 @@ public final class Loop {
         return executor;
     }
 
-    /** Number of client connections, including those that are being passed to this loop. Any thread. */
+    /**
+     * Returns the number of client connections, including connections being handed to this loop. May be called from any
+     * thread.
+     */
     public int connections() {
         return connections.get();
     }
@@ -171,8 +182,9 @@ public final class Loop {
     }
 
     /**
-     * Returns the same bytes in a buffer that may be kept, and that takes little more memory than they need. A TLS record with
-     * one byte and much padding comes in a buffer of 16 KB. Takes ownership of {@code bytes}.
+     * Returns the same bytes in a buffer that the caller may keep, and that is not much larger than its contents. The
+     * bytes are copied if their buffer is shared or mostly empty. For example, a heavily padded TLS record can deliver
+     * a single byte in a 16 KB buffer. Takes ownership of {@code bytes}.
      */
     public ByteBuf unshared(ByteBuf bytes) {
         if (bytes.refCnt() == 1
@@ -187,7 +199,7 @@ public final class Loop {
         }
     }
 
-    /** Adds an object to the sweep. */
+    /** Registers an object for this loop's periodic check of timeouts and memory (the "sweep"). */
     public void addToSweep(Sweepable one) {
         if (!sweeping) {
             planSweep();
@@ -201,7 +213,7 @@ public final class Loop {
         swept[sweptCount++] = one;
     }
 
-    /** Removes an object from the sweep. Does nothing if it is not there. */
+    /** Unregisters an object from the periodic check of timeouts and memory. Does nothing if it is not registered. */
     public void removeFromSweep(Sweepable one) {
         int at = one.sweepIndex();
         if (at < 0) {
@@ -217,7 +229,8 @@ public final class Loop {
 
     /** Calls {@code action} for every object in the sweep. The action may remove that object. */
     public void forEachSweepable(Consumer<Sweepable> action) {
-        // Backwards, because removing an object moves the last one into its place, and that one was already visited.
+        // Iterate backwards so that the action can safely remove its element. A removal moves the last element into the
+        // gap, and that element has already been visited.
         for (int i = sweptCount - 1; i >= 0; i--) {
             if (i < sweptCount) {
                 guarded(swept[i], action);
@@ -225,24 +238,24 @@ public final class Loop {
         }
     }
 
-    /** Calls {@code action} for an object of the sweep. */
+    /** Calls {@code action} on an object and logs any exception. */
     void guarded(Sweepable one, Consumer<Sweepable> action) {
         try {
             action.accept(one);
         } catch (RuntimeException e) {
-            // The fault of one object must not end the sweep.
+            // Report the failure and carry on, so that the remaining objects are still visited.
             unexpectedFailure(e);
         }
     }
 
-    /** Keeps this loop's connections within the memory budget. */
+    /** Returns the ledger that keeps this loop's connections within the memory budget. */
     public MemoryLedger memory() {
         return memory;
     }
 
     /**
-     * Adds a listener for a connection attempt that is always called on this loop. Netty reports it on another thread if not
-     * even a socket could be created, for lack of file descriptors.
+     * Adds a listener to a connection attempt and ensures that it runs on this loop. Netty uses another thread if the
+     * socket could not be created, for example for lack of file descriptors.
      */
     public void listen(ChannelFuture connecting, Consumer<ChannelFuture> listener) {
         connecting.addListener(done -> {
@@ -262,10 +275,12 @@ public final class Loop {
     }
 
     /**
-     * After a pause of this thread, the sweep is overdue, and answers that came in time still wait in the kernel. The sweep would blame their
-     * senders. Netty polls the sockets once before it runs a task that is scheduled now.
+     * Runs the sweep, which checks timeouts, after the sockets have been polled. If this thread was paused, an
+     * immediate sweep would time out responses that have arrived but are still unread.
      *
-     * @param polls how often to poll at most, if the thread pauses again meanwhile
+     * <p>Scheduling the sweep as a task is enough, because Netty polls before it runs a newly scheduled task.
+     *
+     * @param polls the maximum number of polls, in case the thread is paused again
      */
     private void sweepAfterPoll(int polls) {
         long before = System.nanoTime();

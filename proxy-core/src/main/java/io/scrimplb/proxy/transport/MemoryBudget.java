@@ -14,42 +14,52 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory that the connections of a proxy may hold, and what they hold now. All other limits on their memory are derived from it.
- * Each event loop enforces it with a {@link MemoryLedger}. Sizes are bytes. Thread-safe.
+ * Tracks and limits the memory used by a proxy's connections. All other connection memory limits are derived from this
+ * budget. Each event loop enforces it with a {@link MemoryLedger}. Sizes are in bytes. Thread-safe.
  */
 public final class MemoryBudget {
-    /** Each kind of memory has its own limit. */
+    /** A kind of memory that has its own limit. */
     public enum Area {
-        /** Objects of connections and requests, by the estimates of {@link Footprint}. */
+        /** Connection and request objects, as estimated by {@link Footprint}. */
         HEAP,
         /** Direct memory with data that waits for a client or an endpoint. */
         BUFFERS,
-        /** Socket buffers and pipes of the kernel whose data does not move on. */
+        /** Kernel socket buffers and pipes that hold stuck data. */
         KERNEL
     }
 
-    /** What one client may keep stuck in the kernel, however much of the budget is free. It is enough for ten paused downloads. */
+    /**
+     * The normal limit on the kernel memory that one client's stalled data may occupy. It is enough for ten paused
+     * downloads. The limit applies even if the overall budget has room.
+     */
     public static final long CLIENT_SHARE_BYTES = 12L << 20;
 
     /**
-     * What the stalled responses of one client may hold, with the applications' sockets, even for a moment. A client that exceeds it is cut
-     * down to its share at once, and is {@linkplain #isRefused refused} for a while.
+     * The hard limit on the memory that one client's stalled responses may hold. Data in the applications' sockets
+     * counts too. When a client exceeds the limit, the proxy immediately closes enough connections to bring it within
+     * {@code CLIENT_SHARE_BYTES}. The client's new requests are also {@linkplain #isRefused refused} for a while.
      */
     public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
 
-    /** The smallest {@linkplain #maxPausedBytes maximum} of one client. It is enough for 64 downloads that share a slow line. */
+    /**
+     * Lower bound for a client's {@linkplain #maxPausedBytes paused-transfer limit}. This allows 64 downloads on one
+     * slow link.
+     */
     private static final long MIN_PAUSED_BYTES = 88L << 20;
 
-    /** With a larger budget, the maximum of one client is the kernel's limit divided by this number. */
+    /**
+     * The kernel memory limit is divided by this number to get one client's allowance for paused transfers. The
+     * allowance is at least {@code MIN_PAUSED_BYTES}.
+     */
     private static final int PAUSED_DIVISOR = 4;
 
-    /** A peer that may bring many clients has the maximum of so many. */
+    /** Multiplies the memory limit for paused transfers if the peer may carry many clients, as a proxy does. */
     private static final int CLIENTS_OF_SHARED_PEER = 4;
 
     /** The JVM's limit for direct memory. */
     public static final long DIRECT_BYTES = PlatformDependent.maxDirectMemory();
 
-    /** Heap of a process without connections and routes, with the rest of the program and some margin. */
+    /** Heap used by the whole program with no connections or routes, plus a margin. */
     private static final long IDLE_HEAP_BYTES = 14L << 20;
 
     /** Bits of the hash that selects a counter in {@link #pacedRequests}. */
@@ -78,8 +88,9 @@ public final class MemoryBudget {
     private volatile long banBytes;
 
     /**
-     * The budget of this JVM. Five eighths of the direct memory may wait. The rest is for data on its way, and for the pools of {@link
-     * TightAllocator}. The kernel may hold one and a half times as much as the heap and the direct memory together.
+     * Creates the budget from this JVM's limits. Buffered data may use five eighths of the direct memory, leaving the
+     * rest for data in transit and the {@link TightAllocator} pools. The kernel limit is 1.5 times the sum of heap and
+     * direct memory.
      */
     public MemoryBudget(int loops) {
         this(
@@ -97,28 +108,31 @@ public final class MemoryBudget {
     }
 
     /**
-     * The part of a heap for connections and routes together: two thirds of what an idle process leaves free. The garbage collector needs
-     * the last third.
+     * Returns the heap available for connections and routes, which is two thirds of what an idle process leaves free.
+     * The rest is headroom for the garbage collector.
      */
     public static long usableHeap(long maxHeapBytes) {
         return Math.max(maxHeapBytes / 4, (maxHeapBytes - IDLE_HEAP_BYTES) / 3 * 2);
     }
 
     /**
-     * Sets aside heap for the routes and what belongs to them, in place of the last reservation.
+     * Reserves heap for the routing data, replacing the previous reservation.
      *
-     * @param bytes 0 up to the {@linkplain #usableHeap usable heap}
+     * @param bytes from 0 up to the {@linkplain #usableHeap usable heap}
      */
     public void reserveHeap(long bytes) {
         reservedHeapBytes = bytes;
     }
 
-    /** Sets aside heap for the list of bans, in place of the last such reservation. Connections keep at least half of theirs. */
+    /**
+     * Reserves heap for the ban list, replacing the previous reservation. It takes at most half of the connections'
+     * heap.
+     */
     public void reserveForBans(long bytes) {
         banBytes = bytes;
     }
 
-    /** What all connections together may hold. */
+    /** Returns the limit for all connections together. */
     public long limit(Area area) {
         long free = heapBytes - reservedHeapBytes;
         return switch (area) {
@@ -128,12 +142,14 @@ public final class MemoryBudget {
         };
     }
 
-    /** What all connections hold. At most one {@linkplain Loop#SWEEP_MILLIS sweep} old. */
+    /**
+     * Returns the memory held by all connections. The value is at most one {@linkplain Loop#SWEEP_MILLIS sweep} old.
+     */
     public long used(Area area) {
         return used[area.ordinal()].get();
     }
 
-    /** Used part of the limit of the fullest area: 0 to about 1. */
+    /** Returns the utilization of the fullest area, from 0 to about 1. */
     public double utilization() {
         return Math.max(utilization(Area.HEAP), Math.max(utilization(Area.BUFFERS), utilization(Area.KERNEL)));
     }
@@ -142,32 +158,35 @@ public final class MemoryBudget {
         return (double) used(area) / limit(area);
     }
 
-    /** Direct memory that Netty has taken. Its pools keep most of what was used once. */
+    /** Returns the direct memory allocated by Netty, whose pools retain most memory after use. */
     public long takenBufferBytes() {
         return Math.max(0, PlatformDependent.usedDirectMemory());
     }
 
-    /** Number of connections that were closed to keep the budget. */
+    /** Returns the number of connections closed to stay within the budget. */
     public long evicted() {
         return evicted.sum();
     }
 
-    /** An equal part of the limit for each event loop. A loop may hold more while others hold less. */
+    /** Returns one event loop's equal share of the limit. A loop may exceed it while other loops use less. */
     public long share(Area area) {
         return limit(area) / loops;
     }
 
     /**
-     * The number of a {@linkplain ClientAddresses#clientKey client's} requests that may pin a response in the kernel, on all loops. The caller
-     * keeps it up to date. The counters take a fixed amount of memory, so a client may by chance share one with another client.
+     * Returns the counter of a {@linkplain ClientAddresses#clientKey client}'s requests whose responses could fill
+     * kernel buffers. Callers on all event loops increment and decrement it.
+     *
+     * <p>Clients are hashed to a fixed number of counters, so two clients may share one.
      */
     AtomicInteger pacedRequests(long client) {
         return pacedRequests[(int) (client * hashFactor >>> (Long.SIZE - COUNTER_BITS))];
     }
 
     /**
-     * Whether the client of a connection has just exceeded {@link #CLIENT_CEILING_BYTES}. Its new requests and sessions must not reach an
-     * application. A peer that may bring many clients is never refused, or one of them could lock out all. To be called on the connection's event loop.
+     * Returns whether a connection's client recently exceeded {@link #CLIENT_CEILING_BYTES}, so that its new requests
+     * and sessions must be rejected. A peer that may carry many clients is never refused, because one client could then
+     * lock out the rest. Must be called on the connection's event loop.
      */
     public boolean isRefused(@Nullable Channel client) {
         return !refused.isEmpty()
@@ -182,8 +201,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * What the {@link PausedTransfer}s of a connection's client may hold at any moment, even if the client keeps reading.
-     * To be called on the connection's event loop.
+     * Returns the limit on the memory held by a client's {@link PausedTransfer}s, which applies even if the client
+     * keeps reading. Must be called on the connection's event loop.
      */
     long maxPausedBytes(Channel client) {
         long bytes = Math.max(MIN_PAUSED_BYTES, kernelBytes / PAUSED_DIVISOR);
@@ -195,7 +214,7 @@ public final class MemoryBudget {
         return pausedBytes.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Changes what the paused transfers of a client hold, and returns the new sum. */
+    /** Adjusts the memory held by a client's paused transfers, and returns the new total. */
     long addPaused(long client, long bytes) {
         Long sum = pausedBytes.compute(client, (key, before) -> {
             long after = (before == null ? 0 : before) + bytes;
@@ -204,7 +223,7 @@ public final class MemoryBudget {
         return sum == null ? 0 : sum;
     }
 
-    /** Returns what is used afterwards. */
+    /** Adjusts the usage of an area and returns the new total. */
     long add(Area area, long bytes) {
         return used[area.ordinal()].addAndGet(bytes);
     }
@@ -222,7 +241,10 @@ public final class MemoryBudget {
         return ledgers;
     }
 
-    /** Makes the other loops count and evict soon, even if nothing happens on them. */
+    /**
+     * Makes all other event loops, including idle loops, recount their memory and close connections if they use too
+     * much.
+     */
     void auditOthers(MemoryLedger caller) {
         for (MemoryLedger ledger : ledgers) {
             if (ledger != caller) {

@@ -17,33 +17,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the connections of one event loop within the {@link MemoryBudget}. Runs on the loop's thread.
+ * Keeps one event loop's connections within the {@link MemoryBudget}. Confined to that loop.
  *
- * <p>Whoever takes heap {@linkplain #charge charges} it; the allocator counts the buffers. The ledger {@linkplain #enforce makes room}
- * before the loop goes on to the next connection, read or HTTP/2 stream. So no burst gets further beyond the budget than by a fixed part.
+ * <p>Code that allocates heap reports the amount with {@link #charge}, and buffers are counted by the allocator. The
+ * ledger {@linkplain #enforce enforces} the budget before each new connection, read or HTTP/2 stream, so a burst can
+ * exceed the budget only by a fixed fraction.
  *
- * <p>An audit asks each {@link Sweepable} what it holds, and replaces the charges by that sum. So nobody has to give a charge back, and
- * none can leak. There is an audit at each sweep, and whenever the charges exceed the budget. It evicts in the {@link EvictionOrder}.
+ * <p>An <em>audit</em> asks every {@link Sweepable} for its actual usage and replaces all earlier charges with the sum.
+ * Charges therefore need not be returned and cannot leak. An audit runs on every sweep and whenever the charges exceed
+ * the budget. If the actual usage is too high, the audit closes connections in {@link EvictionOrder}.
  *
- * <p>The kernel's memory cannot be charged. It is measured at each sweep, which also keeps each client within its {@linkplain ClientShares
- * share}. Between two sweeps, each {@link PausedTransfer} counts with an estimate.
+ * <p>Kernel memory is not allocated by this code, so it is measured on every sweep instead. The sweep also enforces the
+ * {@linkplain ClientShares per-client limits} on kernel memory. Between sweeps, each {@link PausedTransfer} is counted
+ * with an estimate.
  */
 public final class MemoryLedger {
     /**
-     * A step is this part of a loop's share. An audit frees a step more than it must, and a step is charged between two audits. That
-     * spreads the cost of an audit over many connections.
+     * The event loop's memory budget is divided by this number to get a safety margin, called a step. When the loop
+     * closes connections to free memory, it frees one step more than necessary. Otherwise, every new connection would
+     * exceed the budget again and trigger an expensive recount.
      */
     private static final int STEPS = 16;
 
-    /** Beyond the limit by this part of it, a loop no longer waits for those that hold more than their share. */
+    /**
+     * Normally, only event loops that use more than their equal part of the budget close connections. Once total usage
+     * exceeds the limit by an eighth, the other loops close connections too.
+     */
     private static final int OVERDRAFT_PART = 8;
 
-    /** Progress is observed only above this part of the budget, because that takes memory itself. */
+    /**
+     * The fraction of the memory budget above which the loop tracks each connection's progress, in order to choose
+     * which to close. Below it, tracking is off because it uses memory itself.
+     */
     private static final double OBSERVED_FROM = 0.5;
 
     /**
-     * Above this part of the buffers' budget they are scarce. The loop then reads smaller pieces, and stops as soon as a client takes no more.
-     * That costs processor time, but a further slow client holds less than a tenth.
+     * Buffer utilization above which memory counts as scarce. The loop then reads smaller pieces and pauses as soon as
+     * a client stops accepting data. This costs CPU time, but cuts the memory of each additional slow client to less
+     * than a tenth.
      */
     private static final double SCARCE_FROM = 0.4;
 
@@ -64,17 +75,17 @@ public final class MemoryLedger {
     /** See {@link #afterEvent}. */
     private final Queue<Runnable> postponed = new ArrayDeque<>(0);
 
-    /** What this loop has added to the budget, by area. */
+    /** This loop's contribution to the shared budget, by area. */
     private final long[] booked = new long[Area.values().length];
 
-    /** Heap that was charged, and is not booked yet. Spares each request a write that all loops share. */
+    /** Heap charges not yet added to the shared budget. Batching them avoids a contended write per request. */
     private long chargedBytes;
 
     private long maxChargedBytes;
     private long passedBytes;
     private long maxPassedBytes;
 
-    /** The allocator's count at which the next audit is due. */
+    /** This loop must recount its memory when the total size of unpooled direct buffers exceeds this value. */
     private long maxAllocatedBytes;
 
     private boolean scarce;
@@ -93,31 +104,46 @@ public final class MemoryLedger {
         return budget;
     }
 
-    /** Charges a new socket, and enforces the budget after each of its reads. Any thread, before the channel is registered. */
+    /**
+     * Charges a new socket and enforces the budget after each of its reads. May be called from any thread before the
+     * channel is registered.
+     */
     public void watch(Channel socket) {
         socket.pipeline().addFirst(enforcer);
     }
 
     /**
-     * Counts heap that a {@link Sweepable} takes. Closes nothing, so it may be called anywhere.
+     * Counts heap used by a {@link Sweepable} against the memory budget. This never closes a connection, so it is safe
+     * to call anywhere.
      *
-     * @param bytes may be too high. Negative to give back what was charged, which spares audits
+     * <p>Reporting freed memory is optional, but avoids needless recounts of all connections.
+     *
+     * @param bytes the amount, which may be an overestimate; negative for freed memory
      */
     public void charge(long bytes) {
         chargedBytes += bytes;
     }
 
-    /** Counts data that a native library may keep, which the allocator does not see. Enough of it makes an audit due. Closes nothing. */
+    /**
+     * Counts data passed to a native library, whose memory the allocator cannot see. Once enough data has been passed,
+     * the next budget check recounts the memory of all connections. This method itself never closes a connection.
+     */
     public void passedToLibrary(int bytes) {
         passedBytes += bytes;
     }
 
-    /** Number of audits so far. Each one has cancelled the charges before it. */
+    /**
+     * Returns how many times this loop has recounted the memory of its connections. Each recount replaces all amounts
+     * charged before it.
+     */
     public int audits() {
         return audits;
     }
 
-    /** Evicts connections if the budget is used up, perhaps the caller's. To be called only while no exchange is being processed. */
+    /**
+     * Evicts connections, possibly including the caller's, if the budget is exhausted. Must not be called while an
+     * exchange is being processed.
+     */
     public void enforce() {
         if (auditing) {
             return;
@@ -135,8 +161,9 @@ public final class MemoryLedger {
     }
 
     /**
-     * Runs an action as soon as connections can be closed safely: after the current read, or else at the end of the loop's turn. A task alone
-     * would come too late, because one turn can read from hundreds of sockets.
+     * Runs an action as soon as connections can be closed safely: after the current read, or else at the end of the
+     * loop iteration. An ordinary event loop task would run too late to limit memory, because the loop may read from
+     * hundreds of sockets before it runs tasks.
      */
     void afterEvent(Runnable action) {
         postponed.add(action);
@@ -150,14 +177,17 @@ public final class MemoryLedger {
     }
 
     /**
-     * Whether a {@linkplain ClientAddresses#clientKey client} has just lost requests to the budget. It should not get much more for now, or
-     * the loop would spend its time on requests that it then evicts.
+     * Returns whether a {@linkplain ClientAddresses#clientKey client} recently had requests aborted to free memory. Its
+     * new requests are throttled, because they would probably be aborted too.
      */
     public boolean isThrottled(long client) {
         return throttled.contains(client);
     }
 
-    /** Any thread. */
+    /**
+     * Schedules a recount of this loop's memory, which closes connections if the budget is exceeded. May be called from
+     * any thread.
+     */
     void auditSoon() {
         if (auditScheduled.compareAndSet(false, true)) {
             try {
@@ -171,12 +201,14 @@ public final class MemoryLedger {
         }
     }
 
-    /** Whether no later audit has anything to undo. */
+    /** Returns whether there is no state left for a later audit to clean up. */
     boolean isAtRest() {
         return !scarce && throttled.isEmpty() && shares.isAtRest();
     }
 
-    /** Whether many clients are slow, so that each further one should hold little. */
+    /**
+     * Returns whether buffer memory is scarce, so that each additional slow client should hold as little as possible.
+     */
     boolean isScarce() {
         return scarce;
     }
@@ -185,13 +217,16 @@ public final class MemoryLedger {
         return shares;
     }
 
-    /** Measures what the kernel holds, evicts connections of clients that exceed their share, and audits. */
+    /**
+     * Measures kernel memory and closes connections of clients that exceed the per-client limit. Then recounts all
+     * memory and enforces the overall budget.
+     */
     void sweep(long nowNanos) {
         shares.enforce(nowNanos);
         audit(nowNanos);
     }
 
-    /** Counts what is held, and evicts if that is too much. */
+    /** Recounts the memory in use, and evicts connections if it exceeds the budget. */
     void audit(long nowNanos) {
         auditing = true;
         audits++;
@@ -231,7 +266,7 @@ public final class MemoryLedger {
         return (long) (SCARCE_FROM * budget.limit(Area.BUFFERS));
     }
 
-    /** A holder has left the sweep. */
+    /** Stops tracking a connection that was removed from the sweep. */
     void forget(Sweepable holder) {
         order.forget(holder);
     }
@@ -262,7 +297,7 @@ public final class MemoryLedger {
         }
     }
 
-    /** Returns what all loops use afterwards. */
+    /** Adds to the shared budget and returns the new total of all loops. */
     private long book(Area area, long bytes) {
         booked[area.ordinal()] += bytes;
         return budget.add(area, bytes);
@@ -273,14 +308,15 @@ public final class MemoryLedger {
         long own = booked[area.ordinal()];
         long owed = Math.min(excess, own - budget.share(area));
         if (excess > budget.limit(area) / OVERDRAFT_PART) {
-            // The loop that holds most may get no processor at the moment.
+            // Total usage is well over the limit. Free some memory here even if this loop is within its part of the
+            // budget, because the loop that uses the most may not be getting CPU time.
             owed = Math.max(owed, Math.min(step(area), own - 4 * step(area)));
         }
         if (owed <= 0) {
             return;
         }
         for (Sweepable victim : order.choose(area, owed + step(area), nowNanos)) {
-            // It may have ended with an earlier one.
+            // Closing an earlier connection may already have closed this connection too.
             if (victim.sweepIndex() != Sweepable.NOT_SWEPT) {
                 loop.guarded(victim, holder -> evict(holder, area, nowNanos));
             }
@@ -302,7 +338,10 @@ public final class MemoryLedger {
         close(holder);
     }
 
-    /** Closes a connection because its client exceeds one of its own limits. To be called only while no exchange is being processed. */
+    /**
+     * Closes a connection because its client has exceeded a per-client memory limit. Must not be called while an
+     * exchange is being processed.
+     */
     void evictBeyondShare(Sweepable holder, long nowNanos) {
         Channel channel = holder.clientChannel();
         if (channel == null || holder.sweepIndex() == Sweepable.NOT_SWEPT) {
@@ -319,7 +358,10 @@ public final class MemoryLedger {
         loop.guarded(holder, this::close);
     }
 
-    /** After an ordinary close, the kernel would keep the unsent data of the sockets. */
+    /**
+     * Makes the kernel discard unsent data when the holder's sockets are closed. By default, the kernel keeps that
+     * data.
+     */
     private static void discardOnClose(Sweepable holder) {
         LingeringClose.discardOnClose(Objects.requireNonNull(holder.clientChannel()));
         holder.forEachEndpoint(LingeringClose::discardOnClose);
@@ -346,7 +388,10 @@ public final class MemoryLedger {
         }
     }
 
-    /** First in the pipeline of every socket. When an event has passed all handlers, any connection can be closed safely. */
+    /**
+     * The first handler in every socket's pipeline. It lets an event pass through all other handlers and then enforces
+     * the memory budget. At that point, any connection can be closed safely.
+     */
     @ChannelHandler.Sharable
     private final class Enforcer extends ChannelInboundHandlerAdapter {
         @Override
@@ -361,7 +406,8 @@ public final class MemoryLedger {
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             ctx.fireChannelActive();
-            // A connect may succeed at once, inside the exchange that began it.
+            // Enforce the budget only for accepted connections. An outgoing connection may become active in the middle
+            // of processing a request, when it is unsafe to close connections.
             if (ctx.channel().parent() != null) {
                 enforce();
             }
@@ -376,7 +422,10 @@ public final class MemoryLedger {
             enforce();
         }
 
-        /** Short pieces of a response are sent only now, so this is where their transfer may pause. */
+        /**
+         * Passes the event on, and then runs the actions queued by {@code afterEvent}. The other handlers go first
+         * because they flush on this event, which may pause a transfer and queue another action.
+         */
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
             ctx.fireChannelReadComplete();

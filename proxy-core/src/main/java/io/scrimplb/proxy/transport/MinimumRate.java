@@ -3,14 +3,17 @@ package io.scrimplb.proxy.transport;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Notices a client that moves bytes, but too few. It has a credit of bytes, which shrinks at the minimum rate while the proxy waits for
- * the client, and grows with each byte that moves. A client that moves nothing at all is left to the idle timeout, so a pause alone is
- * never too slow. Times are {@link System#nanoTime()}; not thread-safe.
+ * Detects a client that transfers data too slowly. The client has a byte credit that grows with each transferred byte,
+ * and shrinks at the minimum rate while the proxy waits for the client. A complete pause never counts as too slow,
+ * because the idle timeout handles that case. Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 public final class MinimumRate {
     private static final double NANOS_PER_SECOND = 1e9;
 
-    /** Longest time between two calls that counts against the client. A longer one is the proxy's own pause. */
+    /**
+     * Maximum interval between calls that is charged to the client. A longer interval means that the proxy itself was
+     * paused.
+     */
     private static final long LONGEST_STEP_NANOS = 4 * TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
     private double credit;
@@ -18,23 +21,23 @@ public final class MinimumRate {
     private long seenBytes;
     private boolean waiting;
 
-    /** A new exchange begins, with full credit. */
+    /** Restores the full credit for a new exchange. */
     public void restart() {
         credit = Double.MAX_VALUE;
         waiting = false;
     }
 
-    /** The proxy does not wait for the client at the moment. */
+    /** Suspends the measurement while the proxy is not waiting for the client. */
     public void pause() {
         waiting = false;
     }
 
     /**
-     * Called at each sweep while the proxy waits for the client.
+     * Returns whether the client has used up its credit. Called on each sweep while the proxy waits for the client.
      *
-     * @param bytes number of bytes that have moved so far
+     * @param bytes the total number of bytes transferred
      * @param perSecond the minimum rate
-     * @param graceNanos time in which the credit is used up if the client does nothing
+     * @param graceNanos how long the full credit lasts without any transfer
      */
     public boolean isTooSlow(long bytes, long perSecond, long graceNanos, long nowNanos) {
         long moved = bytes - seenBytes;

@@ -17,26 +17,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves system calls, and works around faults. Netty adds each new channel to the epoll set and changes it immediately afterwards, when the
- * channel begins to read or connect. Here a new channel is added before the next wait, with all that it waits for by then.
+ * Wraps Netty's epoll handler to save system calls and work around bugs. Netty adds each new channel to the epoll set
+ * and modifies the entry as soon as the channel starts to read or connect. This class instead adds the channel once,
+ * before the next wait, with its final event mask.
  *
- * <p>Works around two faults of Netty's epoll in 4.2.21 that lose connections:
- *
+ * <p>It also works around two bugs in Netty 4.2.21 that lose connections:
  * <ul>
- *   <li>A channel that waits for no event is removed from the epoll set (netty/netty#16689), but Netty still counts it as a
- *       member. An example is a channel whose client has ended its output while nobody reads. As soon as the channel waits for
- *       an event again, epoll_ctl fails with ENOENT. Here the channel is registered again.
- *   <li>Events are reported by file descriptor. If a channel closes while one of its events is pending, a new channel may get
- *       the same descriptor and the event. It then reads before it has connected, and fails with ENOTCONN. Here a new channel
- *       gets no events until the next wait. Nothing is lost, because the kernel reports a state again while it lasts.
+ * <li>A channel with an empty event mask is removed from the epoll set (netty/netty#16689), but Netty still treats it
+ * as registered. This happens, for example, after a half-close while reading is paused. The next epoll_ctl then fails
+ * with ENOENT. This class registers the channel again.
+ * <li>Events are reported by file descriptor. If a channel closes with an event pending, a new channel may reuse the
+ * descriptor and receive that event. It then reads before it has connected, and fails with ENOTCONN. This class
+ * withholds events from a new channel until the next wait. No event is lost, because epoll is level-triggered.
  * </ul>
  */
 final class PatchedEpoll implements IoHandler {
     private static final Logger log = LoggerFactory.getLogger(PatchedEpoll.class);
 
     /**
-     * After so many new channels, further input waits for the next turn. A closed channel keeps its memory until the loop's tasks have
-     * run, and one read of HTTP/2 can open and close hundreds. Output never waits: a connect that is complete would meet its timeout.
+     * Once this many channels have been opened in one loop iteration, further input events are deferred to the next
+     * iteration.
+     *
+     * <p>This bounds memory. One HTTP/2 read can open and close hundreds of endpoint connections, and none of them is
+     * freed until the end of the iteration.
+     *
+     * <p>Output events are never deferred. They also signal a completed connect, which could otherwise time out.
      */
     static final int MAX_NEW_CHANNELS = 256;
 
@@ -109,7 +114,10 @@ final class PatchedEpoll implements IoHandler {
         return epoll.isCompatible(handleType);
     }
 
-    /** Stands between epoll and a channel, in both directions. One object for both, because every connection needs it. */
+    /**
+     * Intercepts calls between epoll and a channel in both directions. It implements both interfaces to save an object
+     * per connection.
+     */
     private final class Registration implements IoRegistration, EpollIoHandle {
         private final EpollIoHandle channel;
         private IoRegistration current;
@@ -117,10 +125,10 @@ final class PatchedEpoll implements IoHandler {
 
         private boolean submitted;
 
-        /** What a new channel waits for, until it is in the epoll set. */
+        /** A new channel's event mask, held until the channel is added to the epoll set. */
         private @Nullable IoOps first;
 
-        /** The next one in {@link #waiting}. */
+        /** The next element of the {@link #waiting} list. */
         private @Nullable Registration following;
 
         private long bornIn;
@@ -138,7 +146,8 @@ final class PatchedEpoll implements IoHandler {
         @Override
         public long submit(IoOps ops) {
             if (!channel.fd().isOpen()) {
-                // The channel is closed but not deregistered yet. Another channel may have its descriptor by now.
+                // Ignore the operation on a closed channel, because another channel may already be reusing its file
+                // descriptor.
                 return -1;
             }
             if (!submitted) {
@@ -166,14 +175,14 @@ final class PatchedEpoll implements IoHandler {
             return current.submit(ops);
         }
 
-        /** Adds a new channel to the epoll set, unless it was closed or has waited for more meanwhile. */
+        /** Adds a new channel to the epoll set, unless it has been closed or already added with another event mask. */
         void join() {
             IoOps ops = first;
             if (ops != null && channel.fd().isOpen()) {
                 try {
                     submit(ops);
                 } catch (RuntimeException e) {
-                    // For lack of memory in the kernel. Nobody would hear of this channel's events.
+                    // The kernel is out of memory. Close the channel, because its events would never be delivered.
                     log.debug("a channel could not be registered", e);
                     closeChannel();
                 }

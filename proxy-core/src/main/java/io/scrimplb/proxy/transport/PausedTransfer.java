@@ -6,29 +6,33 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a transfer for its client while the proxy does not read from the endpoint, because the client takes no more. The rest of the transfer
- * then fills the sockets between the application and the client.
+ * Counts a paused transfer against its client's memory limit. When a client cannot keep up, the proxy pauses reading
+ * from the endpoint, and the remaining data piles up in socket buffers. If this takes the client over the {@linkplain
+ * MemoryBudget#maxPausedBytes limit}, the connection is closed after the current event.
  *
- * <p>The sweep measures those sockets only four times a second, and it spares clients that keep reading. This count is an estimate, but it is
- * up to date and spares no client, so it sets the {@linkplain MemoryBudget#maxPausedBytes maximum} that a client can hold at any moment.
- * The connection whose transfer exceeds the maximum is closed as soon as the current event has been handled.
+ * <p>The buffered amount is estimated, so that it counts immediately. Actual measurements happen only four times a
+ * second, and exempt clients that keep reading.
  *
- * <p>A transfer of unknown length, such as a stream of events, counts only when its data begins to pile up. All streams of a busy HTTP/2
- * connection pause together, although most of them hold nothing.
+ * <p>A transfer of unknown length, such as an event stream, is counted only once its data really piles up. On a busy
+ * HTTP/2 connection, all streams pause together, even those with nothing to send.
  *
- * <p>An instance belongs to one exchange or relay, and can be used again. It runs on the event loop.
+ * <p>Each instance belongs to one exchange or relay, is reusable, and runs on the event loop.
  */
 public final class PausedTransfer {
     /**
-     * The memory that a long transfer occupies in the worst case, which is an application on the same machine. As measured with {@code ss -m},
-     * its socket then holds up to 1.2 MB, and the two sockets of the proxy hold another 0.2 MB.
+     * The worst-case memory use of a long transfer. The worst case occurs when the application runs on the same
+     * machine. According to {@code ss -m}, the application's socket then holds up to 1.2 MB, and the proxy's two
+     * sockets hold another 0.2 MB.
      */
     private static final int FULL_BYTES = 1408 * 1024;
 
-    /** The buffers of a transfer that has been fast have grown; see {@link ReceiveWindow}. */
+    /** The estimate for a fast transfer whose buffers have grown; see {@link ReceiveWindow}. */
     private static final int WIDE_BYTES = 2 * FULL_BYTES;
 
-    /** A transfer whose data has not piled up is checked again after this time, and then at intervals that grow to that of the sweep. */
+    /**
+     * Initial delay before rechecking a transfer whose data has not piled up. The delay doubles up to the sweep
+     * interval.
+     */
     private static final long FIRST_CHECK_MILLIS = 10;
 
     private final Loop loop;
@@ -36,7 +40,10 @@ public final class PausedTransfer {
     /** The client's connection while the transfer is paused; otherwise null. */
     private @Nullable Sweepable holder;
 
-    /** Set while the transfer is paused but not counted yet. */
+    /**
+     * The scheduled recheck of a paused transfer that does not yet count against its client's memory limit; otherwise
+     * null.
+     */
     private @Nullable Future<?> nextCheck;
 
     private long client;
@@ -47,9 +54,11 @@ public final class PausedTransfer {
     }
 
     /**
-     * Starts counting, unless the transfer is already paused, or the connection comes from a trusted proxy. Closes nothing itself.
+     * Starts counting a paused transfer against its client's memory limit. Does nothing if the transfer is already
+     * paused, or if the connection comes from a trusted proxy. If the limit is exceeded, the connection is closed later
+     * and not during this call.
      *
-     * @param remainingBytes what the endpoint still has to send, or 0 if that is not known
+     * @param remainingBytes the bytes that the endpoint still has to send, or 0 if unknown
      */
     public void begin(Sweepable connection, Channel endpoint, long remainingBytes) {
         Channel channel = connection.clientChannel();
@@ -97,7 +106,10 @@ public final class PausedTransfer {
         }
     }
 
-    /** Stops counting, because the transfer goes on or has ended. Does nothing if it is not paused. */
+    /**
+     * Stops counting the transfer against its client's memory limit, once it has resumed or ended. Does nothing if it
+     * is not paused.
+     */
     public void end() {
         if (nextCheck != null) {
             nextCheck.cancel(false);
@@ -109,9 +121,14 @@ public final class PausedTransfer {
     }
 
     /**
-     * Stops counting, because the client has left. The transfer then counts for the {@linkplain MemoryBudget#CLIENT_CEILING_BYTES ceiling} until
-     * the next sweep, or a client could replace its stalled transfers before any sweep sees them. A connection that has already moved more than
-     * the application can hold is exempt, so that the end of a load test is not penalized.
+     * Ends a paused transfer whose client has disconnected.
+     *
+     * <p>The buffered bytes keep counting towards the client's {@linkplain MemoryBudget#CLIENT_CEILING_BYTES hard
+     * memory limit} until the next periodic measurement. Otherwise a client could evade that limit by reconnecting
+     * before each measurement.
+     *
+     * <p>This penalty is skipped if the connection has transferred at least as much as it leaves buffered, which shows
+     * that the client was really reading.
      */
     public void abandon() {
         long heldBytes = Math.min(bytes, KernelBacklog.APPLICATION_BYTES);

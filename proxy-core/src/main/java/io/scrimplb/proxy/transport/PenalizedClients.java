@@ -5,18 +5,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The {@linkplain ClientAddresses#clientKey clients} that have exceeded a memory limit within the last five seconds. Without a penalty, such
- * a client could replace the connections that it has lost at once. Times are {@link System#nanoTime()}. Thread-safe.
+ * The {@linkplain ClientAddresses#clientKey clients} that have exceeded a memory limit within the last five seconds.
+ * Their new requests are refused or throttled, because they could otherwise immediately replace the connections that
+ * the proxy has just closed. Times are {@link System#nanoTime()} values. Thread-safe.
  */
 final class PenalizedClients {
-    /** When so many clients are listed, a further one takes the place of an arbitrary other one. */
+    /** Maximum number of clients. When the list is full, a new client replaces an arbitrary entry. */
     static final int MAX_CLIENTS = 1_024;
 
     private static final long PENALTY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Map<Long, Long> sinceNanos = new ConcurrentHashMap<>();
 
-    /** Lists a client, or starts its five seconds again. */
+    /** Adds a client, or restarts its five seconds on the list. */
     void add(long client, long nowNanos) {
         if (sinceNanos.size() >= MAX_CLIENTS && !contains(client)) {
             sinceNanos.keySet().stream().findAny().ifPresent(sinceNanos::remove);
@@ -32,7 +33,10 @@ final class PenalizedClients {
         return sinceNanos.isEmpty();
     }
 
-    /** Ends the penalties that are over. The owner has to call this regularly until the list is empty. */
+    /**
+     * Removes the clients that were last added more than five seconds ago. The owner must call this regularly until the
+     * list is empty.
+     */
     void expire(long nowNanos) {
         if (!isEmpty()) {
             sinceNanos.values().removeIf(since -> nowNanos - since > PENALTY_NANOS);

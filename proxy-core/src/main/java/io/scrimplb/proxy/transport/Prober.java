@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * no event loop, so commands and backends can use it too. This class is thread-safe.
  */
 public final class Prober {
-    /** Attempts at a time. */
+    /** Maximum number of concurrent connection attempts in {@code probeAll}. */
     public static final int PARALLEL = 256;
 
     /** The result of an attempt to connect, ordered from the most to the least conclusive. */
@@ -44,7 +44,7 @@ public final class Prober {
         REFUSED("refuses connections"),
         /** Nothing came back. The usual causes are a firewall, a machine that is off, and a full backlog. */
         TIMED_OUT("does not answer"),
-        /** This machine has no route, or a router in between said so. */
+        /** This machine or a router on the path has no route to the address. */
         UNREACHABLE("cannot be reached"),
         /** This machine could not make the attempt, for example because it has too many open files. */
         LOCAL_FAILURE("cannot be reached");
@@ -65,7 +65,8 @@ public final class Prober {
             if (!(failure instanceof ConnectException) || ConnectFailures.noLocalPort(failure)) {
                 return LOCAL_FAILURE;
             }
-            // The native transport has one exception type for all causes.
+            // Tell the causes apart by message, because the native transport throws the same exception type for all of
+            // them.
             if (message.contains("refused") || failure instanceof TunnelException) {
                 return REFUSED;
             }
@@ -84,7 +85,7 @@ public final class Prober {
             return this == TIMED_OUT || this == UNREACHABLE;
         }
 
-        /** Follows the name of an address in a sentence. */
+        /** Returns a phrase that describes the result, worded to follow the address. */
         public String text() {
             return text;
         }
@@ -102,10 +103,12 @@ public final class Prober {
     }
 
     /**
-     * Connects to an endpoint in the background and closes the connection immediately. A successful connection answers all pending probes of
-     * the endpoint, because a probe that began during an outage could otherwise still fail after the host has returned.
+     * Checks in the background whether an endpoint accepts connections.
      *
-     * @param answer receives the result on an event loop, so it must not block. It is not called if the proxy has been closed
+     * <p>A success also completes all pending probes of that endpoint as successful. Otherwise, a probe that began
+     * during an outage could report a failure after the host has recovered.
+     *
+     * @param answer receives the result on an event loop, so it must not block; not called if the proxy has been closed
      */
     public void probe(InetSocketAddress endpoint, Duration timeout, Consumer<Result> answer) {
         try {
@@ -139,14 +142,15 @@ public final class Prober {
     }
 
     /**
-     * Connects to all addresses. Blocks for the time limit of one connection at most, or for several times that if
-     * there are more than {@value #PARALLEL} silent addresses. Ends at once if the thread is interrupted; the rest then
-     * counts as timed out.
+     * Tries to connect to all addresses. This blocks for at most {@code limit}, or for a multiple of it if more than
+     * {@value #PARALLEL} addresses do not respond. If the thread is interrupted, the method returns at once and reports
+     * the remaining addresses as timed out.
      *
-     * <p>On Linux, each connection is reset before its handshake is complete, so the listening program never sees it. The program logs
-     * nothing, and a database counts no aborted connection.
+     * <p>On Linux, each connection is reset before its handshake is complete, so the listening program never sees it.
+     * The program logs nothing, and a database counts no aborted connection.
      *
-     * @param limit for each connection. After a lost packet the system tries again after 1 s, so take more than that
+     * @param limit the timeout for each connection. Use more than 1 s, because a lost packet is retransmitted only
+     *     after that time
      * @return a result for each address, in the order of the addresses
      */
     public static Map<InetSocketAddress, Result> probeAll(Collection<InetSocketAddress> addresses, Duration limit) {
@@ -161,7 +165,8 @@ public final class Prober {
                 await(selector, limit, results);
             }
         } catch (IOException noSelector) {
-            // Too many open files. The check of limits reports that.
+            // Report a local failure for the remaining addresses. The likely cause is too many open files, which
+            // another check warns about.
             waiting.forEach(address -> results.put(address, Result.LOCAL_FAILURE));
         }
         return results;
@@ -173,8 +178,8 @@ public final class Prober {
             channel = SocketChannel.open();
             channel.configureBlocking(false);
             if (channel.supportedOptions().contains(ExtendedSocketOptions.TCP_QUICKACK)) {
-                // The kernel then holds the last packet of the handshake back for 200 ms, and closing sends a reset
-                // instead.
+                // Hide the probe from the listening program by never completing the handshake. The first option delays
+                // the final ACK by 200 ms, and the second makes close() send a reset in the meantime.
                 channel.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
                 channel.setOption(StandardSocketOptions.SO_LINGER, 0);
             }
@@ -193,9 +198,10 @@ public final class Prober {
     private static void await(Selector selector, Duration limit, Map<InetSocketAddress, Result> results)
             throws IOException {
         long end = System.nanoTime() + limit.toNanos();
-        // A key stays in the selector for a while after its connection was closed, so this counts them itself.
+        // Keep our own count of pending connections, because the selector still lists a channel for a while after it is
+        // closed.
         int open = selector.keys().size();
-        // An interrupted thread does not wait in select.
+        // Stop on an interrupt, because select() would keep returning immediately.
         for (long left = limit.toMillis();
                 left > 0 && open > 0 && !Thread.currentThread().isInterrupted();
                 left = (end - System.nanoTime()) / 1_000_000) {
@@ -226,7 +232,7 @@ public final class Prober {
             try {
                 channel.close();
             } catch (IOException ignored) {
-                // It was never connected.
+                // Nothing is lost, because the channel was never connected.
             }
         }
     }

@@ -10,28 +10,30 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A header of HAProxy's PROXY protocol. A proxy sends it at the beginning of a connection to say who its client is
+ * A header of HAProxy's PROXY protocol, with which a proxy identifies its client at the start of a connection
  * (haproxy.org, "The PROXY protocol, versions 1 and 2", 2020/03/05).
  *
- * @param client the client's address; null if it is not given
- * @param destination the address that the client connected to; null if it is not given
- * @param relayed false if the sender connects for itself (LOCAL), so that the addresses are those of the socket
+ * @param client the client's address, or null if not given
+ * @param destination the address that the client connected to, or null if not given
+ * @param relayed false if the sender connects on its own behalf (LOCAL), in which case the socket's addresses apply
  */
 public record ProxyHeader(
         @Nullable InetSocketAddress client, @Nullable InetSocketAddress destination, boolean relayed) {
-    /** The sender connects for itself, for example for a health check. */
+    /** The sender connects on its own behalf, for example for a health check. */
     static final ProxyHeader LOCAL = new ProxyHeader(null, null, false);
 
-    /** The sender relays a connection but does not say whose. */
+    /** The sender relays a connection without identifying the client. */
     static final ProxyHeader UNKNOWN = new ProxyHeader(null, null, true);
 
-    /** Beginning of version 1. */
+    /** The prefix of a version 1 header. */
     static final String V1_PREFIX = "PROXY ";
 
-    /** Beginning of version 2. */
+    /** The prefix of a version 2 header. */
     static final String V2_SIGNATURE = "\r\n\r\n\0\r\nQUIT\n";
 
-    /** Signature, version and command, family and protocol, and the length of the rest. */
+    /**
+     * Size of the fixed part of a version 2 header: signature, version and command, family and protocol, and length.
+     */
     static final int V2_FIXED_BYTES = 16;
 
     private static final String V1_UNKNOWN = "PROXY UNKNOWN\r\n";
@@ -45,7 +47,7 @@ public record ProxyHeader(
     static final int TCP_OVER_IPV4 = 0x11;
     static final int TCP_OVER_IPV6 = 0x21;
 
-    /** Two addresses and two ports. */
+    /** Size of the address block: two addresses and two ports. */
     static final int IPV4_BYTES = 2 * 4 + 2 * 2;
 
     static final int IPV6_BYTES = 2 * 16 + 2 * 2;
@@ -60,7 +62,7 @@ public record ProxyHeader(
     public static byte[] encode(ProxyProtocol version, ClientAddresses addresses) {
         InetAddress client = inet(addresses.client());
         InetAddress local = inet(addresses.local());
-        // If a proxy in front does not say who its client is, the endpoint is not told either.
+        // If the preceding proxy did not identify its client, send the endpoint a header without addresses.
         if (client == null || local == null || addresses.anonymous()) {
             return version == ProxyProtocol.V1
                     ? V1_UNKNOWN.getBytes(US_ASCII)

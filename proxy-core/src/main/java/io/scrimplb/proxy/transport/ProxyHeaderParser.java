@@ -11,12 +11,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a PROXY header of version 1 or 2 at the beginning of a connection, in pieces of any size. Detects as early as possible
- * that there is none. Keeps no reference to the input. Ignores the extensions of version 2, including the checksum, because TCP
- * has one.
+ * Parses a version 1 or 2 PROXY header at the start of a connection. The input may arrive in pieces of any size, and no
+ * reference to it is kept. If there is no header, the parser detects that as early as possible.
+ *
+ * <p>Version 2 extensions are ignored. This includes the checksum extension, because TCP has its own checksum.
  */
 public final class ProxyHeaderParser {
-    /** What the bytes so far are. */
+    /** The classification of the bytes received so far. */
     public enum Verdict {
         /** More bytes are needed. */
         MORE,
@@ -24,14 +25,16 @@ public final class ProxyHeaderParser {
         NONE,
         /** A complete header. The input is positioned after it. */
         HEADER,
-        /** It began like a header but is malformed. */
+        /** The input starts like a header but is malformed. */
         MALFORMED
     }
 
-    /** Longest line of version 1, with its end. */
+    /** Maximum length of a version 1 header, including the CRLF. */
     static final int MAX_V1_BYTES = 107;
 
-    /** Longest header of version 2, the same as in nginx. Extensions such as the client's certificate fit. */
+    /**
+     * Maximum length of a version 2 header, as in nginx. It leaves room for extensions such as a client certificate.
+     */
     static final int MAX_V2_BYTES = 4096;
 
     private static final byte[] V1 = ProxyHeader.V1_PREFIX.getBytes(US_ASCII);
@@ -39,7 +42,7 @@ public final class ProxyHeaderParser {
     private static final int UNIX_BYTES = 2 * 108;
     private static final byte[] NOTHING = {};
 
-    /** The beginning that the bytes match so far; empty before the first byte. */
+    /** The signature that the input has matched so far. Empty before the first byte. */
     private byte[] prefix = NOTHING;
 
     private byte[] kept = NOTHING;
@@ -51,7 +54,7 @@ public final class ProxyHeaderParser {
     private int skipped;
     private @Nullable ProxyHeader header;
 
-    /** Reads on, but not beyond the end of the header. Must not be called after a verdict other than MORE. */
+    /** Consumes more input, up to the end of the header. Must not be called again after a result other than MORE. */
     public Verdict read(ByteBuf in) {
         while (in.isReadable()) {
             if (skipped > 0) {
@@ -80,12 +83,12 @@ public final class ProxyHeaderParser {
         return whole;
     }
 
-    /** Whether any byte has come. */
+    /** Returns whether any byte has been consumed. */
     public boolean begun() {
         return count > 0;
     }
 
-    /** Whether the bytes can only be a header. */
+    /** Returns whether the complete signature has matched, so that the input must be a header. */
     public boolean certain() {
         return count > 0 && count >= prefix.length;
     }
@@ -133,7 +136,10 @@ public final class ProxyHeaderParser {
         return header != null && skipped == 0 ? Verdict.HEADER : Verdict.MORE;
     }
 
-    /** Checks the fixed part, which determines how much to keep. Returns false if it is malformed. */
+    /**
+     * Parses the fixed-size start of a version 2 header and determines how many header bytes to keep. Returns false if
+     * the header is malformed.
+     */
     private boolean announced() {
         int command = kept[12] & 0xff;
         int family = kept[13] & 0xff;
@@ -154,7 +160,7 @@ public final class ProxyHeaderParser {
             if (family == ProxyHeader.TCP_OVER_IPV4 || family == ProxyHeader.TCP_OVER_IPV6) {
                 addressBytes = needed;
             } else {
-                // Valid but useless here: addresses of a local socket or of datagrams, or none.
+                // Accept the header but treat the client as unknown, because the header has no TCP addresses.
                 header = ProxyHeader.UNKNOWN;
             }
         }

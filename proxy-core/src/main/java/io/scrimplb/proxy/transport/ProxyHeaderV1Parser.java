@@ -25,12 +25,12 @@ final class ProxyHeaderV1Parser {
     private ProxyHeaderV1Parser() {}
 
     /**
-     * @param line without its end
-     * @return null if the line is malformed
+     * @param line the header without its CRLF
+     * @return the parsed header, or null if it is malformed
      */
     static @Nullable ProxyHeader parse(String line) {
         if (line.equals(UNKNOWN) || line.startsWith(UNKNOWN + ' ')) {
-            // "The receiver must ignore anything presented before the CRLF."
+            // Ignore the rest of the line after UNKNOWN, as the specification requires.
             return ProxyHeader.UNKNOWN;
         }
         String[] words = line.split(" ", -1);
@@ -53,7 +53,7 @@ final class ProxyHeaderV1Parser {
             return null;
         }
         try {
-            // The JDK asks no name server for a valid IPv4 address, or for any text in brackets.
+            // The JDK does no DNS lookup for a valid IPv4 literal or for text in brackets.
             return new InetSocketAddress(InetAddress.getByName(ipv4 ? host : "[" + host + "]"), Integer.parseInt(port));
         } catch (UnknownHostException e) {
             return null;

@@ -7,22 +7,24 @@ import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buffer into which an event loop reads from all its sockets, one after another. The data is processed before the next
- * read, so no read needs an allocation. If somebody keeps a reference beyond the turn, the loop allocates another buffer; small
- * pieces of data should be copied instead. Only for socket APIs that read during the call (epoll, NIO), and only on the loop's
- * thread.
+ * The shared buffer into which an event loop reads from all its sockets. Data is processed before the next read, so
+ * reads need no allocation. If a handler retains the buffer, the loop must allocate a new buffer, so small amounts of
+ * data should be copied instead. This works only with synchronous reads (epoll, NIO), and only on the loop's thread.
  */
 final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
-    /** Large enough that a full read costs little per byte, small enough for a second-level cache. */
+    /** Maximum buffer size. It is large enough for a low cost per byte, and small enough for the L2 cache. */
     private static final int MOST_BYTES = 64 * 1024;
 
-    /** A TLS record, nearly. */
+    /** Minimum buffer size, which is roughly one TLS record. */
     private static final int LEAST_BYTES = 16 * 1024;
 
-    /** So many slow readers may each hold what was read at once for them. */
+    /** Direct memory must be enough for this many slow readers to hold one full read each. */
     private static final int SLOW_READERS = 1024;
 
-    /** Size of a read. Smaller if there is little direct memory, since a slow reader may hold what does not fit its socket. */
+    /**
+     * Maximum size of one read. It is reduced if the JVM has little direct memory, because up to one read of data may
+     * have to be buffered for each slow client.
+     */
     static final int BYTES = size(MemoryBudget.DIRECT_BYTES);
 
     private final ByteBufAllocator memory;
@@ -37,7 +39,7 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
         this.memory = memory;
     }
 
-    /** @param memory direct memory of the process, bytes */
+    /** @param memory the process's direct memory limit in bytes */
     static int size(long memory) {
         return (int) Math.max(LEAST_BYTES, Math.min(MOST_BYTES, memory / SLOW_READERS));
     }
@@ -69,7 +71,7 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
             return present.clear().retain();
         }
         if (present != null) {
-            // Cleared first, because the allocation may fail, and a later read must not find the released buffer.
+            // Clear the field first. If the allocation below fails, a later read must not find the released buffer.
             buffer = null;
             present.release();
         }

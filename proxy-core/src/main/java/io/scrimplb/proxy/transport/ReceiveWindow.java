@@ -13,23 +13,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sizes the kernel's receive buffer of a connection to an endpoint. That buffer fills up whenever the client is slower than the endpoint, so it
- * starts narrow, and becomes wide only when a client has kept up with a long transfer.
- * Runs on the channel's event loop.
+ * Sizes the kernel's receive buffer of a connection to an endpoint. That buffer fills up whenever the client is slower
+ * than the endpoint. To save memory, the buffer starts small ("narrow"), and is enlarged ("wide") only after a client
+ * has kept up with a long transfer. Runs on the channel's event loop.
  */
 public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
-    /** The kernel doubles this, which makes room for the first window that it has announced. */
+    /**
+     * Initial size of the receive buffer. The kernel doubles this value, which leaves room for the window that was
+     * advertised while connecting.
+     */
     private static final int NARROW_BYTES = 32 * 1024;
 
-    /** A narrow buffer costs a nearby endpoint only some system calls, so it is widened after this much data. */
+    /**
+     * The receive buffer for a nearby endpoint is enlarged once the client has promptly read this many bytes. The
+     * threshold is high because a small buffer does little harm when the round trip is short. It only costs extra
+     * system calls.
+     */
     private static final int NEAR_PROOF_BYTES = 512 * 1024;
 
-    /** A distant endpoint waits for a round trip each time it has filled the buffer, so that is widened sooner. */
+    /**
+     * The receive buffer for a distant endpoint is enlarged once the client has promptly read this many bytes. The
+     * threshold is low because a small buffer slows such a transfer: only one buffer of data can arrive per round trip.
+     */
     private static final int DISTANT_PROOF_BYTES = 48 * 1024;
 
     private static final long DISTANT_MICROS = 1_000;
 
-    /** A client that makes the endpoint wait for longer has not kept up. */
+    /** A client that pauses the transfer for longer than this is not keeping up. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** A client that has sent this much at once is uploading. */
@@ -40,7 +50,7 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
 
     private final Loop loop;
 
-    /** Null until a transfer was long enough to ask the kernel. */
+    /** Whether the endpoint is distant. Null until a transfer is long enough to justify asking the kernel. */
     private @Nullable Boolean distant;
 
     private long expectedBytes = Long.MAX_VALUE;
@@ -54,7 +64,10 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         this.loop = loop;
     }
 
-    /** Prepares a socket to an endpoint before it connects. With NIO, a buffer cannot grow later, so it is wide from the start. */
+    /**
+     * Prepares a socket to an endpoint before it connects. With NIO, the receive buffer cannot grow later, so it gets
+     * its full size from the start.
+     */
     static void install(Loop loop, Channel socket) {
         if (KernelSocket.isAvailable(socket)) {
             socket.pipeline().addFirst(new ReceiveWindow(loop));
@@ -68,15 +81,19 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return channel.pipeline().get(ReceiveWindow.class);
     }
 
-    /** Whether the buffer may still grow. Until it has grown, data must not bypass the channel's pipeline. */
+    /**
+     * Returns whether the channel's receive buffer is still small and may grow. If so, the caller must not use
+     * splice(2). Spliced data would bypass this handler, which counts bytes to decide when to enlarge the buffer.
+     */
     static boolean isNarrow(Channel channel) {
         ReceiveWindow window = of(channel);
         return window != null && !window.wide;
     }
 
     /**
-     * Fixes the receive buffer of a nearby client when it begins to upload. The kernel would grow it to many megabytes, which only a distant
-     * client needs, and which fill up when the application pauses.
+     * Caps the receive buffer of a nearby client's socket when the client starts an upload. The kernel would otherwise
+     * grow the buffer to many megabytes, and it would fill up whenever the application pauses. Only a distant client
+     * needs a buffer that large.
      */
     static void limitUpload(Channel client, int readBytes) {
         if (readBytes >= UPLOAD_READ_BYTES && !client.hasAttr(UPLOADS)) {
@@ -97,12 +114,12 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return window != null && window.wide;
     }
 
-    /** Reading pauses while so many bytes of the current transfer are still to come. */
+    /** Records how many bytes of the current transfer remain when reading pauses. */
     public void expect(long bytes) {
         expectedBytes = bytes;
     }
 
-    /** What was still to come when the channel's current transfer last paused, or {@link Long#MAX_VALUE} if it is unknown. */
+    /** Returns how many bytes were left to transfer when reading last paused, or {@link Long#MAX_VALUE} if unknown. */
     static long expectedBytes(Channel channel) {
         ReceiveWindow window = of(channel);
         return window == null ? Long.MAX_VALUE : window.expectedBytes;
@@ -114,16 +131,18 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return window == null ? 0 : window.lastReadBytes;
     }
 
-    /** The transfer is complete. What its client has read proves nothing about the next one. */
+    /** Resets the state after a transfer, because the next client may read at a different speed. */
     public void restart() {
         expectedBytes = Long.MAX_VALUE;
         keptUpBytes = 0;
     }
 
     /**
-     * Makes the buffer narrow again if the endpoint is distant, and returns whether it did. The kernel cannot take back the window that it has
-     * announced, so it drops what no longer fits. A nearby endpoint would send that much at once, and a new connection to it costs less than the
-     * retransmission.
+     * Shrinks the receive buffer to its initial size, unless the endpoint is nearby. Returns whether the buffer is now
+     * small.
+     *
+     * <p>Shrinking does not retract the large TCP window that was already advertised. A nearby endpoint would send that
+     * much at once and overflow the smaller buffer. The retransmissions would cost more than opening a new connection.
      */
     public boolean narrow(Channel socket) {
         if (isDistant(socket)) {
@@ -133,12 +152,16 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return !wide;
     }
 
-    /** Not before connecting: the kernel would choose a window scale that allows no growth. */
+    /**
+     * Shrinks the receive buffer after connecting. If it were shrunk before connecting, the kernel would choose a TCP
+     * window scale that prevents enlarging the buffer later.
+     */
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
         Channel socket = ctx.channel();
         try {
-            // The kernel has announced half of its default buffer, which an administrator may have enlarged.
+            // Keep the buffer large enough for the TCP window that the kernel has already advertised, which is half the
+            // default buffer size. Query that size, because an administrator may have raised it.
             int announcedBytes = socket.config().getOption(ChannelOption.SO_RCVBUF) / 2;
             resize(socket, Math.min(EventLoops.RECEIVE_BUFFER_BYTES, Math.max(NARROW_BYTES, announcedBytes / 2)));
         } catch (ChannelException e) {
@@ -170,7 +193,8 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
             keptUpBytes = 0;
         }
         paused = false;
-        // The client has not been offered the bytes of this read yet.
+        // Enlarge the buffer if the client has kept up with enough data. The current read does not count yet, because
+        // the client has not received it.
         if (keptUpBytes >= NEAR_PROOF_BYTES || (keptUpBytes >= DISTANT_PROOF_BYTES && isDistant(socket))) {
             wide = true;
             widen(socket);

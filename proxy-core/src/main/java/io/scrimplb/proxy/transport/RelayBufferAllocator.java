@@ -8,11 +8,12 @@ import io.netty.util.UncheckedBooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls how an epoll channel of a relay reads. Netty asks for a buffer before each read, and that is when a {@link
- * SplicedDirection} moves its bytes. The buffer is the loop's shared one if that is free.
+ * Controls how an epoll channel of a relay reads. Netty asks for a buffer before each read, and this class uses that
+ * call to let a {@link SplicedDirection} move its bytes first. For an ordinary read, it returns the event loop's shared
+ * buffer where possible.
  */
 final class RelayBufferAllocator implements RecvByteBufAllocator {
-    /** For the read after splicing, which normally finds only the end of the input. */
+    /** Buffer size for the read that follows splicing, which normally only detects the end of the input. */
     private static final int REST_BYTES = 512;
 
     private final EpollSocketChannel source;
@@ -29,7 +30,10 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
         this.ordinary = source.config().getRecvByteBufAllocator();
     }
 
-    /** Installs itself in a channel. A channel that has read before ignores it; see {@link #used}. */
+    /**
+     * Creates an allocator and installs it in the source channel. A channel that has already read ignores it; see
+     * {@link #used}.
+     */
     static RelayBufferAllocator of(EpollSocketChannel source, EpollSocketChannel target, Loop loop) {
         RelayBufferAllocator reads = new RelayBufferAllocator(source, target, loop);
         source.config().setRecvByteBufAllocator(reads);
@@ -41,7 +45,7 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
         return used;
     }
 
-    /** Lets a direction move its bytes before each read; null for none. */
+    /** Sets the spliced direction that runs before each read, or null for none. */
     void splice(@Nullable SplicedDirection direction) {
         spliced = direction;
     }
@@ -67,14 +71,16 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
             if (direction != null) {
                 direction.move();
                 if (!source.isOpen()) {
-                    // Moving bytes has closed the channel. Another channel may have its descriptor by now.
+                    // The channel was closed during move(). Skip the read, because the file descriptor may already
+                    // belong to another channel.
                     throw SplicedDirection.NOTHING_READ;
                 }
                 if (!direction.waiting()) {
                     return alloc.directBuffer(REST_BYTES);
                 }
             }
-            // If the other side cannot write at once, data in the shared buffer would have to be copied.
+            // Use the loop's shared buffer only if the target can be written to right away. Otherwise the data would
+            // have to be copied out of that buffer to be queued.
             return DirectSocket.canWrite(target) ? loop.sharedReadBuffer() : super.allocate(alloc);
         }
 

@@ -12,8 +12,8 @@ import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One side of a {@link ByteRelay}: sends what comes from its channel to the other one. Copies at first, which is cheapest for
- * short messages. Switches to splice(2) for bulk data, if the socket API supports it.
+ * One side of a {@link ByteRelay}, which forwards its channel's input to the other channel. It starts by copying, which
+ * is cheapest for short messages, and switches to splice(2) for bulk data where supported.
  */
 final class RelaySide extends ChannelInboundHandlerAdapter {
     /** Reads of at least this size count as bulk data. Smaller ones are cheaper to copy. */
@@ -48,7 +48,10 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         this.reset = reset;
     }
 
-    /** Allows bytes to go from socket to socket, because no handler of either pipeline changes them. */
+    /**
+     * Enables direct socket-to-socket transfers that bypass the pipelines. Call this only if neither pipeline has a
+     * handler that changes the bytes, such as TLS.
+     */
     void goDirect(EpollSocketChannel from, EpollSocketChannel to) {
         direct = to;
         reads = RelayBufferAllocator.of(from, to, loop);
@@ -87,7 +90,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Copies from now on. Data in the pipe is still sent. */
+    /** Switches back to copying. Data already in the pipe is still sent. */
     void stopSplicing() {
         SplicedDirection direction = spliced;
         if (direction != null) {
@@ -153,17 +156,17 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Bytes left this side. */
+    /** Counts bytes forwarded from this side. */
     void moved(int bytes) {
         relay.moved(this, bytes);
     }
 
-    /** The other side has accepted some of the waiting data. */
+    /** Records that the other side has accepted some pending data. */
     void progressed() {
         relay.progressed();
     }
 
-    /** The other side can no longer be written. */
+    /** Reports that writing to the other side has failed. */
     void failed() {
         relay.peerFailed(this);
     }
@@ -197,7 +200,8 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         try {
             LingeringClose.endOutput(peer);
         } catch (RuntimeException e) {
-            // Nobody sees what a listener throws, and the other side would wait for ever.
+            // Fail the relay explicitly. This runs in a listener, where Netty would swallow the exception and leave the
+            // other side waiting forever.
             relay.peerFailed(this);
         }
     }

@@ -11,73 +11,122 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back the requests of a client that does not take the responses that it already has, or that starts very many at once. Each response
- * that is not read pins up to a megabyte, mostly in the application's socket, and one packet can ask for a hundred of them.
+ * Delays the requests of a client that is not reading its responses, or that starts very many requests at once. Each
+ * unread response occupies up to a megabyte of socket buffers, and one packet can request a hundred responses.
  *
- * <p>Each client has a counter for all its connections, and new requests wait while it is at {@link #SHARE}. A request is counted for a moment
- * after its start, when the size of the response is still unknown. After that moment, long polls and quiet streams are not counted, but a
- * pacer starts only {@link #BURST} of them at a time. A request is counted again if its response turns out to be large.
+ * <p>New requests wait while {@link #SHARE} requests count against the client, across all its connections. A request
+ * counts briefly after it starts, and again if its response turns out to be large. Long polls therefore soon stop
+ * counting. A second limit, {@link #BURST}, caps how many requests start in quick succession.
  *
- * <p>An HTTP/2 or HTTP/3 connection has {@linkplain #of a pacer of its own}, which also counts a request while its response waits for the client.
- * All HTTP/1.1 connections and TCP sessions of a client on one event loop have {@linkplain ClientShares#pacer one in common}. That pacer does
- * not count waiting responses, because a client that opens a further connection expects it to be served alongside its downloads.
+ * <p>An HTTP/2 or HTTP/3 connection has {@linkplain #of its own pacer}. There, a request also counts while the client
+ * is not reading its response.
  *
- * <p>A client that takes many responses without delay, as a load test does, may have more and more requests beyond these limits. The
- * pacer only keeps honest clients within their limits, and gives the proxy time to notice other ones. {@link ClientShares} and {@link
- * PausedTransfer} enforce the limits.
+ * <p>A client's HTTP/1.1 connections and TCP sessions on one event loop use a {@linkplain ClientShares#pacer shared
+ * pacer}. There, unread responses do not keep counting, so that slow downloads do not hold up a new connection.
  *
- * <p>Runs on one event loop. Times are {@link System#nanoTime()}.
+ * <p>A client that reads many responses promptly, such as a load test, earns extra requests that are exempt from both
+ * limits.
+ *
+ * <p>Memory limits are enforced by {@link ClientShares} and {@link PausedTransfer}. Pacing only keeps well-behaved
+ * clients from reaching them, and gives the proxy time to detect abusive clients.
+ *
+ * <p>Confined to one event loop. Times are {@link System#nanoTime()} values.
  */
 public final class RequestPacer {
-    /** The limit for the counter of a client. Several users may share an address, so a writable connection may always have one request. */
+    /**
+     * The number of requests that may count against a client before its further requests have to wait. A request counts
+     * while it is new, or while its response is large or blocked.
+     *
+     * <p>Several users may share an address. So that they cannot lock each other out, a connection that can accept data
+     * may start one request even at the limit.
+     */
     private static final int SHARE = 12;
 
-    /** The higher limit for a request that is not part of a burst, so that a click on a link need not wait for a page full of images. */
+    /**
+     * The per-client request limit for a request that is not part of a burst. It is higher than {@code SHARE}, so that
+     * clicking a link need not wait for all the images on the page.
+     */
     private static final int SHARE_WITH_RESERVE = 16;
 
     /**
-     * The limit at a standstill for a request whose response could be sent. So many stalled responses exceed the client's share of the
-     * kernel's memory, so either the request is served or the stalled connection is closed.
+     * A raised per-client request limit that keeps a queued request from waiting forever behind stalled responses. It
+     * applies when all responses have stalled but the client could accept data for the queued request.
+     *
+     * <p>The queue cannot get stuck at this limit either. This many stalled responses exceed the client's kernel memory
+     * limit, so their connection is closed.
      */
     private static final int SHARE_AT_STANDSTILL = 24;
 
-    /** How long a request counts after its start, and after the client has made room for more of its response. */
+    /**
+     * How long a request counts against its client's request limit after it starts, or after its blocked response
+     * resumes.
+     */
     private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * How long a request counts after its start if the client cannot take any data. After so long without progress, a connection may also use
-     * {@link #SHARE_WITH_RESERVE}, because its client may want the heads of further responses before it reads a body.
+     * After this long without progress, a client's request limit rises to at least {@link #SHARE_WITH_RESERVE}. This
+     * unblocks a client that waits for more response headers before it reads any body.
+     *
+     * <p>It is also how long a new request counts against the limit if the client cannot accept data.
      */
     private static final long STANDSTILL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A part of a response with this size shows that the response is a bulk transfer, which may stall at any time. */
+    /**
+     * A response that delivers a body part of at least this size is treated as a large download. It counts against its
+     * client's request limit, because it would fill kernel buffers if the client stopped reading.
+     */
     private static final int BULK_BYTES = 8 * 1024;
 
-    /** How long a request counts after such a part. */
+    /**
+     * How long a request counts against its client's request limit after a large body part has arrived from the
+     * endpoint.
+     */
     private static final long BULK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** How long after the start of a request such parts matter. A client that has taken them for so long reads a stream, such as a camera's. */
+    /**
+     * A large response counts against the client's request limit only until the request reaches this age. A client that
+     * has kept up for so long is probably reading a stream, such as a camera feed.
+     */
     private static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Unfinished requests that a pacer may have started within {@link #BURST_NANOS}. If all of them stall at their start, they stay below the ceiling. */
+    /**
+     * Maximum number of unfinished requests started within {@link #BURST_NANOS}. The value is low enough that a client
+     * stays below its hard memory limit even if all those responses stall.
+     */
     private static final int BURST = 30;
 
-    /** Most applications begin their response within this time. */
+    /**
+     * The time window in which at most {@code BURST} unfinished requests may start. Most applications begin to respond
+     * within this time.
+     */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** So many responses that did not have to wait earn one uncounted request at a time. The small files of a page earn only a few. */
+    /**
+     * Number of responses that an HTTP/2 or HTTP/3 client must read promptly to raise its request limit by one. The
+     * number is high, so that the small files of one page raise the limit only slightly.
+     */
     private static final int RESPONSES_PER_REQUEST = 16;
 
-    /** With a common pacer, each such response earns two uncounted starts instead, so a load test doubles its pace with each round. */
+    /**
+     * Number of extra requests that an HTTP/1.1 or TCP client earns by reading one response promptly. Extra requests
+     * are exempt from the client's request limit. A load test can therefore double its concurrency with each round of
+     * responses.
+     */
     private static final int STARTS_PER_RESPONSE = 2;
 
-    /** The most starts that a client can save up for a burst. */
+    /**
+     * A client that reads responses promptly earns the right to start extra requests outside its request limit. It can
+     * save up at most this many.
+     */
     private static final int MAX_EARNED_STARTS = 16;
 
     private final Loop loop;
     private final AtomicInteger ofClient;
 
-    /** True for the pacer of an HTTP/2 or HTTP/3 connection, and false for a common one. */
+    /**
+     * True if this pacer belongs to one HTTP/2 or HTTP/3 connection, false if it serves all HTTP/1.1 connections and
+     * TCP sessions of a client.
+     */
     private final boolean multiplexed;
 
     private final List<Ticket> counted = new ArrayList<>();
@@ -86,7 +135,7 @@ public final class RequestPacer {
     /** The requests that count for {@link #BURST}, the oldest first. */
     private final ArrayDeque<Ticket> recent = new ArrayDeque<>(0);
 
-    /** Responses that were completed since one last had to wait. Fades while no requests start. */
+    /** Number of responses completed since a response was last blocked. It decays while no requests start. */
     private long promptResponses;
 
     /** See {@link #STARTS_PER_RESPONSE}. */
@@ -101,19 +150,28 @@ public final class RequestPacer {
         this.multiplexed = multiplexed;
     }
 
-    /** Creates the pacer for an HTTP/2 or HTTP/3 connection. Returns null if its peer brings many clients, as a trusted proxy does. */
+    /**
+     * Creates the pacer for an HTTP/2 or HTTP/3 connection. Returns null if the peer carries many clients, such as a
+     * trusted proxy.
+     */
     public static @Nullable RequestPacer of(Loop loop, Channel connection) {
         return ClientAddresses.isShared(connection)
                 ? null
                 : new RequestPacer(loop, ClientAddresses.clientKey(connection), true);
     }
 
-    /** Whether a common pacer needs no further sweep, because no request is queued, counts, or is young enough to count again. */
+    /**
+     * Returns whether this pacer can be discarded, because no request is queued, counts against the client's limit or
+     * has just started. A request that has just started still needs the pacer if its response turns out to be large.
+     */
     boolean isIdle(long nowNanos) {
         return queue.isEmpty() && counted.isEmpty() && nowNanos - movedNanos >= YOUNG_NANOS;
     }
 
-    /** To be called at each sweep. It also finds the room that the client's other connections have made. */
+    /**
+     * Starts queued requests if possible, including when the client's other connections have freed capacity. Must be
+     * called on every sweep.
+     */
     public void sweep(long nowNanos) {
         if (recent.isEmpty()) {
             promptResponses /= 2;
@@ -205,7 +263,11 @@ public final class RequestPacer {
         return false;
     }
 
-    /** Looks at the queue again when the newest requests stop counting. Otherwise a burst of long polls would block it until the next sweep. */
+    /**
+     * Schedules another attempt to start queued requests. A new request stops counting against the client's limit after
+     * a short time, which makes room for the next. No I/O event signals this, so without a timer the queue could wait
+     * until the next sweep.
+     */
     private void setTimer() {
         if (!timerSet && hasNewRequest()) {
             timerSet = true;
@@ -218,7 +280,10 @@ public final class RequestPacer {
         startQueued(loop.tick());
     }
 
-    /** The state of one request or TCP session. It can be used again after its {@link #end}. Without a pacer, its methods do nothing. */
+    /**
+     * The pacing state of one request or TCP session. A ticket can be reused after {@link #end} has been called. If the
+     * ticket has no pacer, its methods do nothing.
+     */
     public static final class Ticket {
         private final BooleanSupplier takesData;
         private final Runnable start;
@@ -226,10 +291,16 @@ public final class RequestPacer {
         private boolean queued;
         private boolean counts;
 
-        /** Whether the request started beyond the limits, because the client had taken earlier responses without delay. */
+        /**
+         * Whether this request was allowed to skip pacing. A client earns such requests by reading earlier responses
+         * promptly.
+         */
         private boolean earned;
 
-        /** Whether the response waits for the client now. If not, the request counts only until {@link #untilNanos}. */
+        /**
+         * Whether the response is waiting for the client to read. If so, the request keeps counting against the
+         * client's request limit even after {@link #untilNanos}.
+         */
         private boolean waits;
 
         private boolean hasWaited;
@@ -269,7 +340,9 @@ public final class RequestPacer {
             return queued;
         }
 
-        /** The client takes no more, so the rest of the response stays in the socket to the endpoint. */
+        /**
+         * Records that the client cannot accept more data, so the rest of the response stays in the endpoint socket.
+         */
         public void responseWaits() {
             if (pacer != null) {
                 waits = pacer.multiplexed;
@@ -281,12 +354,13 @@ public final class RequestPacer {
             }
         }
 
-        /** A part of the response's body has arrived from the endpoint. */
+        /** Records a response body part received from the endpoint. */
         public void received(int bytes) {
             if (pacer != null && bytes >= BULK_BYTES && pacer.loop.now() - startNanos < YOUNG_NANOS) {
                 untilNanos = pacer.loop.now() + BULK_NANOS;
                 if (!counts && !earned) {
-                    // The endpoint was silent for so long that the request was mistaken for a long poll.
+                    // Count the request against the client's limit again, now that its response has turned out to be
+                    // large. It had stopped counting while the endpoint was silent.
                     pacer.count(this);
                 }
             }

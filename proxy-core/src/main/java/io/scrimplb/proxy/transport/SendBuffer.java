@@ -9,19 +9,20 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects what an event loop sends on one channel, so that a head and the first part of its body leave in one system call. It
- * holds bytes of one channel at a time, and only during one turn of the loop: whoever puts bytes has to flush before the turn
- * ends. With epoll the bytes go directly to the socket. What the socket does not accept, and everything with other socket APIs,
- * goes through the channel. For channels with TLS there is a separate instance, from which the engine encrypts without another
- * copy. Used on the loop's thread only.
+ * Coalesces an event loop's writes to a channel, so that a head and the start of its body are sent in one system call.
+ * It holds data for one channel at a time, and callers must flush before the loop iteration ends.
+ *
+ * <p>With epoll, data is written directly to the socket. Any remainder, and all data with other socket APIs, goes
+ * through the channel. TLS channels use a separate instance, from which the engine encrypts without an extra copy.
+ * Confined to the event loop.
  */
 public final class SendBuffer {
-    /** Holds the longest head (by the default limits) and a short body. */
+    /** Buffer size, enough for the largest head under the default limits plus a short body. */
     private static final int BYTES = 64 * 1024;
 
     /**
-     * Data up to this size is copied, which costs less than sending two pieces. It also keeps short data for a slow reader from
-     * holding the much larger read buffer.
+     * Data up to this size is copied, which is cheaper than a second write. Copying also stops a slow reader from
+     * retaining the much larger read buffer.
      */
     private static final int COPIED_BYTES = 16 * 1024;
 
@@ -67,8 +68,8 @@ public final class SendBuffer {
         if (left == 0) {
             bytes.release();
         } else if (!TightAllocator.isTight(left, Math.max(ReceiveBuffer.BYTES, wholeCapacity(bytes)))) {
-            // The whole buffer would be held, which may be the loop's read buffer, while the water marks count only the
-            // rest.
+            // Queue a copy of the unsent bytes. Queueing the original would keep a much larger buffer in memory, while
+            // only the unsent bytes would count against the channel's write limit.
             try {
                 write(to, copy(to, bytes));
             } finally {
@@ -81,7 +82,7 @@ public final class SendBuffer {
         }
     }
 
-    /** A slice holds all the memory of its buffer. */
+    /** Returns the capacity of the underlying buffer, all of which a slice retains. */
     private static int wholeCapacity(ByteBuf bytes) {
         ByteBuf whole = bytes.unwrap();
         return whole == null ? bytes.capacity() : wholeCapacity(whole);
@@ -116,9 +117,10 @@ public final class SendBuffer {
         buffer = Unpooled.EMPTY_BUFFER;
     }
 
-    /** Makes the buffer this channel's, and makes room for {@code length} bytes if possible. */
+    /** Assigns the buffer to a channel, and makes room for {@code length} bytes if possible. */
     private void own(Channel to, int length) {
-        // A flush runs handlers, which may add bytes for another channel.
+        // Flush any other channel's bytes out of the buffer. Repeat as needed, because a flush runs handlers that may
+        // fill the buffer again.
         for (Channel before = owner; before != null && before != to; before = owner) {
             flush(before);
         }
@@ -135,19 +137,20 @@ public final class SendBuffer {
     private void spill(Channel to) {
         boolean open = pendingBytes(to) >= 0;
         ByteBuf copy = buffer.isReadable() && open ? copy(to, buffer) : null;
-        // Cleared first, because the write runs handlers that may add more.
+        // Clear the buffer before writing, because the write runs handlers that may put new bytes into it.
         buffer.clear();
         if (copy != null) {
             write(to, copy);
         }
     }
 
-    /** Moves the readable bytes into a buffer of their size. Resets the channel if there is no memory for that. */
+    /** Moves the readable bytes into an exactly sized buffer. Resets the channel if allocation fails. */
     private static ByteBuf copy(Channel to, ByteBuf bytes) {
         try {
             return to.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
         } catch (OutOfMemoryError e) {
-            // The next channel must not get these bytes, and this one must not go on without them.
+            // Clear the bytes, so that they are not sent to the next channel that uses the shared buffer. Reset this
+            // channel, because its data would now have a gap.
             bytes.clear();
             LingeringClose.reset(to);
             throw e;
@@ -155,10 +158,12 @@ public final class SendBuffer {
     }
 
     /**
-     * Lets the channel encrypt the content of the buffer and then {@code behind}. Normally that is done when the flush returns.
-     * If the engine has to wait, or if handlers add more meanwhile, the channel keeps the memory and a new buffer is allocated.
+     * Writes the buffer's content to a TLS channel, followed by the data in {@code behind}.
      *
-     * @param behind ownership passes to the channel
+     * <p>Encryption normally finishes during this call, so the buffer can be reused. The buffer is replaced if the TLS
+     * handler still needs it, or if other handlers have started a new one in the meantime.
+     *
+     * @param behind additional data, of which the channel takes ownership
      */
     private void encrypt(Channel to, ByteBuf behind) {
         ByteBuf held = buffer;
@@ -170,7 +175,7 @@ public final class SendBuffer {
                 return;
             }
             if (held.isReadable()) {
-                // A slice cannot be appended to, so the rest of the memory stays ours.
+                // Pass a slice, so that the TLS handler cannot append other data to our buffer's unused space.
                 to.write(held.retainedSlice(), to.voidPromise());
             }
             if (behind.isReadable()) {
@@ -200,7 +205,7 @@ public final class SendBuffer {
         }
     }
 
-    /** Number of bytes that wait in the channel; -1 if it is closed. */
+    /** Returns the number of bytes in the channel's write queue, or -1 if it is closed. */
     private static long pendingBytes(Channel channel) {
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         return waiting == null ? -1 : waiting.totalPendingWriteBytes();

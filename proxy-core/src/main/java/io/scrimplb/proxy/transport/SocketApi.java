@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The interface to the operating system's sockets. */
 public enum SocketApi {
-    /** Readiness events of Linux. */
+    /** Linux epoll. */
     EPOLL("epoll"),
     /** The JDK's selectors, available everywhere. */
     NIO("NIO");
@@ -27,7 +27,7 @@ public enum SocketApi {
         this.text = text;
     }
 
-    /** Why this machine does not support it, in one line; null if it does. */
+    /** Returns a one-line reason why this API is unavailable on this machine, or null if it is available. */
     public @Nullable String missing() {
         return switch (this) {
             case EPOLL -> Epoll.isAvailable() ? null : reason(Epoll.unavailabilityCause());
@@ -54,7 +54,7 @@ public enum SocketApi {
         };
     }
 
-    /** The pipes for splicing its sockets. */
+    /** Creates the pipe allocator for splicing, which only epoll supports. */
     KernelPipes pipes() {
         return this == EPOLL ? KernelPipes.forThisProcess() : new KernelPipes(0);
     }

@@ -7,39 +7,51 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import java.io.IOException;
 
 /**
- * A part of a large body that the kernel has moved from one socket to another, without a copy in this process. Unlike {@link
- * SplicedDirection}, this keeps no pipe: what the target does not take at once is read into a buffer. So a slow client is treated as usual.
+ * The result of splicing part of a large body from one socket to another inside the kernel. Unlike {@link
+ * SplicedDirection}, no pipe is retained. Data that the target does not accept immediately is read into a buffer, so
+ * slow clients are handled in the normal way.
  *
- * @param sent bytes that the target has taken
- * @param rest follows them, and has to be forwarded; may be empty; the caller releases it
+ * @param sent the number of bytes that the target accepted
+ * @param rest the following bytes, possibly none, which the caller must forward and release
  */
 public record SplicedBody(int sent, ByteBuf rest) {
 
-    /** Less is cheaper to copy, because the pipe has to be opened and closed. */
+    /** Minimum remaining size for splicing. Smaller amounts are cheaper to copy than to open and close a pipe for. */
     private static final int LEAST_BYTES = 128 * 1024;
 
     /** Bytes that one call may move before other channels of the loop get their turn. */
     private static final int TURN_BYTES = 512 * 1024;
 
-    /** The most that is left for a slow client. It could hold as much after ordinary reads. */
+    /**
+     * Number of bytes spliced at a time. If a slow client does not accept them all, the rest must be buffered. This
+     * size ensures that splicing buffers no more than ordinary reads would.
+     */
     private static final int PIECE_BYTES = EventLoops.WATER_MARK.high();
 
-    /** The same while memory is not scarce, and after the client has taken a whole piece. It saves most of the system calls. */
+    /**
+     * A larger splice size that saves most system calls. It is used once the client has accepted a full piece, unless
+     * memory is scarce.
+     */
     private static final int LARGE_PIECE_BYTES = 128 * 1024;
 
     private static final SplicedBody NOTHING = new SplicedBody(0, Unpooled.EMPTY_BUFFER);
 
-    /** Whether to try it, after a read of so many bytes. After a short read, the source has no more at the moment. */
+    /**
+     * Returns whether splicing is worthwhile after a read of the given size. A short read means that the source has no
+     * more data for now.
+     */
     public static boolean pays(int readBytes, long remainingBytes) {
         return readBytes >= ReceiveBuffer.BYTES && remainingBytes >= LEAST_BYTES;
     }
 
     /**
-     * Moves what the source has now. Moves nothing unless both channels are sockets of epoll, and the target has sent all that was written to
-     * it. No handler of either channel may change the bytes.
+     * Splices the data currently available from the source. Nothing is moved unless both channels are epoll sockets and
+     * the target's write queue is empty. Neither channel may have a handler that modifies the bytes.
      *
-     * @param remaining bytes of the body that are still to come. The last one stays for an ordinary read, which also shows whether the source
-     *     has sent too many. Otherwise they would become the response to the next request
+     * <p>The body's last byte is left for an ordinary read. That read reveals any extra bytes after the body, which
+     * could otherwise be mistaken for the next response.
+     *
+     * @param remaining the number of body bytes still expected
      */
     public static SplicedBody move(Loop loop, Channel from, Channel to, long remaining) throws IOException {
         if (!(from instanceof EpollSocketChannel source
@@ -70,7 +82,10 @@ public record SplicedBody(int sent, ByteBuf rest) {
         }
     }
 
-    /** A failure counts as no data, so that the bytes before it are reported. The next ordinary read finds the end of the input. */
+    /**
+     * Fills the pipe from the source, and returns the number of bytes read. On an error it returns 0, so that the
+     * caller can still report what it has already moved. The next ordinary read detects the failure.
+     */
     private static int fill(KernelPipes.Pipe pipe, EpollSocketChannel source, int most) {
         try {
             return pipe.fillFrom(source.fd(), most);

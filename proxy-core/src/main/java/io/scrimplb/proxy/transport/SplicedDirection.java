@@ -9,12 +9,14 @@ import java.nio.channels.WritableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of a relay whose bytes the kernel moves through a pipe. {@link #move} is called when the source has data. Data
- * that the target does not accept immediately is written as a {@link FileRegion}, so that Netty handles flushing, the end of
- * the output and failures as usual. Meanwhile nothing is read from the source.
+ * Relays one direction of a connection through a kernel pipe, using splice(2). {@link #move} is called when the source
+ * has data.
  *
- * <p>Netty's own {@code spliceTo} is not used: it takes the end of input for "no data" and loops; it reports the end before all
- * data is read; it cannot be stopped; and it is deprecated since 4.2.
+ * <p>If the target cannot accept all the data, reading pauses and the rest is queued as a {@link FileRegion}. Netty
+ * then handles it like any other pending write.
+ *
+ * <p>Netty's own {@code spliceTo} is not used. It has been deprecated since 4.2 and cannot be stopped. It also
+ * mishandles the end of input, by looping on it or reporting it too early.
  */
 final class SplicedDirection {
     /** Thrown to end a read that has read nothing. Not an error; has no stack trace. */
@@ -26,7 +28,7 @@ final class SplicedDirection {
     /** Smaller amounts are cheaper to copy than to splice. */
     private static final int SMALL_TURN_BYTES = 8 * 1024;
 
-    /** Number of consecutive small turns after which splicing ends. */
+    /** The relay switches from splicing back to copying after this many small transfers in a row. */
     private static final int SMALL_TURNS = 8;
 
     /** Number of sweeps without data after which splicing ends: 2 s. A silent session needs no pipe. */
@@ -57,7 +59,10 @@ final class SplicedDirection {
         return pipe == null ? null : new SplicedDirection(source, target, pipe, owner);
     }
 
-    /** Whether the last call moved as much as it may, so that other channels get their turn. */
+    /**
+     * Returns whether the last {@code move} reached its byte limit. If so, reading should stop for now to give other
+     * channels a turn.
+     */
     boolean turnIsOver() {
         return turnIsOver;
     }
@@ -75,7 +80,8 @@ final class SplicedDirection {
      */
     void move() {
         if (waiting) {
-            // Called although reading is off: the other side has ended its output or failed. The read will tell.
+            // Move nothing while earlier data is still waiting for the target. Reading is paused then, so this call
+            // means that the source has half-closed or failed. The ordinary read that follows handles both cases.
             return;
         }
         int moved = 0;
@@ -174,7 +180,7 @@ final class SplicedDirection {
             return count;
         }
 
-        /** The direction closes the pipe. */
+        /** Does nothing, because the enclosing direction closes the pipe. */
         @Override
         protected void deallocate() {}
 

@@ -5,7 +5,7 @@ public final class StallTimer {
     private long mark;
     private long sinceNanos;
 
-    /** There was progress, or the measurement begins. */
+    /** Records progress, or starts the measurement. */
     public void restart(long nowNanos) {
         sinceNanos = nowNanos;
     }
@@ -20,7 +20,7 @@ public final class StallTimer {
         return still(seen, 1, nowNanos);
     }
 
-    /** As {@link #still(long, long)}, but it is progress only when {@code seen} has changed by at least {@code step} since the last progress. */
+    /** Like {@link #still(long, long)}, but only a change of at least {@code step} counts as progress. */
     long still(long seen, long step, long nowNanos) {
         if (Math.abs(seen - mark) >= step) {
             mark = seen;

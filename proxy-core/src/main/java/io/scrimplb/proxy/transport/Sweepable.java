@@ -7,11 +7,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object on an event loop that checks its own deadlines when the loop calls it, a few times a second. That costs less than a
- * timer for each request, and a proxy's timeouts need not be more precise. Handlers extend {@link SweepableHandler}.
+ * An object whose timeouts are checked by a periodic "sweep" of its event loop, a few times a second. This is cheaper
+ * than a timer per request, and precise enough for a proxy. Channel handlers extend {@link SweepableHandler}.
  *
- * <p>It also reports what it holds of the {@link MemoryBudget}. Mostly it is a client's connection, which reports for its requests and their
- * connections to endpoints too.
+ * <p>The object also reports its usage of the {@link MemoryBudget}. It is usually a client connection, which includes
+ * its requests and their endpoint connections in the report.
  */
 public interface Sweepable {
     /** Value of {@link #sweepIndex()} while the object is not in the sweep; also the initial value. */
@@ -21,15 +21,18 @@ public interface Sweepable {
     void sweep(long nowNanos);
 
     /**
-     * The proxy stops, or some listener was closed. An object that this concerns ends as soon as nothing is in flight. A
-     * connection that waits for its first request has to check again in {@link #sweep}.
+     * Called when the proxy is stopping or any listener has closed. An affected object must close once nothing is in
+     * flight. A connection that is waiting for its first request must check again in {@link #sweep}.
      */
     void drain();
 
-    /** The event loops end, or the client is banned: close immediately. */
+    /** Closes immediately, because the event loops are stopping or the client is banned. */
     void abort();
 
-    /** Ends what it carries for banned clients: the requests that a trusted proxy has forwarded, or the flows of a UDP port. */
+    /**
+     * Aborts only the traffic of banned clients. This applies to objects that serve several clients, such as a
+     * connection from a trusted proxy or a UDP port.
+     */
     default void endForwarded(Predicate<InetAddress> banned) {}
 
     /** Position in the loop's list. Only the loop uses it. */
@@ -37,45 +40,60 @@ public interface Sweepable {
 
     void sweepIndex(int index);
 
-    /** The connection of the client that the memory counts for; null if it serves no client, or several. */
+    /**
+     * Returns the client's connection, or null if there is no single client. This object's memory is charged to that
+     * client.
+     */
     default @Nullable Channel clientChannel() {
         return null;
     }
 
-    /** Bytes of heap, see {@link Footprint}. Growth has to be {@linkplain MemoryLedger#charge charged}. */
+    /**
+     * Returns the estimated heap use; see {@link Footprint}. Any growth must also be {@linkplain MemoryLedger#charge
+     * charged}.
+     */
     default long heapBytes() {
         Channel channel = clientChannel();
         return channel == null ? 0 : Footprint.of(channel);
     }
 
     /**
-     * Bytes of buffers that wait for the client or the endpoint, in both directions. A buffer counts as a whole: a peer can choose how
-     * little of it is used.
+     * Returns the memory used by the buffers queued in both directions. Each buffer counts with its full capacity.
+     * Otherwise a peer could tie up memory unnoticed in many nearly empty buffers.
      */
     default long heldBytes() {
         return 0;
     }
 
-    /** Calls {@code action} for each connection to an endpoint that serves only this client's connection at the moment. */
+    /** Calls {@code action} for each endpoint connection that this client connection is currently using exclusively. */
     default void forEachEndpoint(Consumer<Channel> action) {}
 
-    /** Bytes that were stuck in the kernel at the last sweep, in the client's socket and those of {@link #forEachEndpoint}. */
+    /**
+     * Returns how many bytes were stuck in kernel buffers at the last sweep. This covers the client's socket and the
+     * endpoint sockets that {@link #forEachEndpoint} visits.
+     */
     default long kernelBytes() {
         KernelBacklog backlog = KernelBacklog.of(clientChannel());
         return backlog == null ? 0 : backlog.stuckBytes();
     }
 
-    /** A number that rises by the bytes that move on. It may fall when more has to wait; that is no progress. */
+    /**
+     * Returns a value that increases by the number of bytes forwarded. It may decrease when more data is queued, which
+     * does not count as progress.
+     */
     default long progressMark() {
         return 0;
     }
 
-    /** Whether a request or a session is under way, which an eviction would cut. An incomplete head is not a request yet. */
+    /** Returns whether an eviction would abort a request or session. An incomplete head does not count as a request. */
     default boolean isBusy() {
         return false;
     }
 
-    /** Closes the connection and releases its buffers now. Afterwards the object holds nothing, or has left the sweep. */
+    /**
+     * Closes the connection and releases its buffers immediately. Afterwards this object either holds no memory or is
+     * no longer swept.
+     */
     default void evict() {
         abort();
     }

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the kernel close a quiet connection whose other end is gone. The peer's kernel answers the
- * probes, so an application does not see them, and may be as busy as it likes.
+ * TCP keepalive settings, which make the kernel close an idle connection to a dead peer. The peer's kernel answers the
+ * probes, so they work however busy the application is.
  */
 public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) {
     /** Gives up after 15 + 6 * 5 = 45 s. */
@@ -21,7 +21,7 @@ public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) 
 
     private static final Logger log = LoggerFactory.getLogger(TcpKeepAlive.class);
 
-    /** Does nothing for a stream of a tunnel, since the tunnel watches its own connections. */
+    /** Enables keepalive on a socket. Tunnel streams are ignored, since a tunnel monitors its own connections. */
     public void enable(Channel channel) {
         if (channel instanceof EpollSocketChannel) {
             set(
@@ -49,7 +49,8 @@ public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) 
                 channel.config().setOption(probes, maxProbes);
                 channel.config().setOption(interval, intervalSeconds);
                 channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
-                // Last, because Linux then counts the time that the connection has been idle already.
+                // Set the idle option last. In this order, Linux also counts the time for which the socket has already
+                // been idle.
                 channel.config().setOption(idle, idleSeconds);
             }
         } catch (ChannelException e) {

@@ -7,31 +7,41 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.util.internal.PlatformDependent;
 
 /**
- * Allocates the buffers of connections with the size that is asked for. Netty's pools round a buffer up, to nearly twice its
- * size, and keep memory for each size. Pieces for slow clients would use up all direct memory before {@link MemoryLedger} counts
- * enough to close a connection. So the pools are used only for small buffers, and only while most memory is free. Thread-safe.
+ * Allocates connection buffers of exactly the requested size. Netty's pools round a buffer up to nearly twice its size,
+ * and retain memory for each size class. Data queued for slow clients could then exhaust direct memory before {@link
+ * MemoryLedger} counts enough to close a connection. The pools are therefore used only for small buffers, and only
+ * while most memory is free. Thread-safe.
  */
 public final class TightAllocator extends AbstractByteBufAllocator {
-    /** The pools stop growing at a quarter of the direct memory, so that five eighths stay free for waiting bytes. */
+    /**
+     * The shared allocator. It stops using Netty's pools once a quarter of the direct memory is in use. The goal is to
+     * keep five eighths of the direct memory available for data that is waiting to be sent to clients and endpoints.
+     */
     public static final ByteBufAllocator INSTANCE = new TightAllocator(MemoryBudget.DIRECT_BYTES / 4);
 
-    /** Largest pooled buffer. Without any pools, small requests over TLS take more processor time. */
+    /**
+     * The size of the largest pooled buffer. Small buffers are pooled because that saves CPU time on small TLS
+     * requests.
+     */
     private static final int POOLED_BYTES = 1024;
 
     private final long pooledBelow;
 
-    /** @param pooledBelow the pools are used while fewer bytes of direct memory are taken */
+    /** @param pooledBelow the direct memory usage, in bytes, below which the pools are used */
     TightAllocator(long pooledBelow) {
         super(true);
         this.pooledBelow = pooledBelow;
     }
 
-    /** Bytes of all direct buffers of this process that are in use and belong to no pool. */
+    /** Returns the total size of this process's live, unpooled direct buffers. */
     static long unpooledBytes() {
         return UnpooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
     }
 
-    /** Whether bytes fill three quarters of their buffer. Then they may wait in it: a copy would save too little. */
+    /**
+     * Returns whether data fills at least three quarters of its buffer, in which case copying it to a smaller buffer is
+     * not worthwhile.
+     */
     static boolean isTight(int bytes, int capacity) {
         return bytes >= capacity / 4 * 3;
     }
@@ -48,7 +58,7 @@ public final class TightAllocator extends AbstractByteBufAllocator {
         return ByteBufAllocator.DEFAULT.heapBuffer(initialCapacity, maxCapacity);
     }
 
-    /** Makes Netty take the direct copy of a heap buffer from this allocator. */
+    /** Returns true so that Netty uses this allocator when it copies a heap buffer to direct memory. */
     @Override
     public boolean isDirectBufferPooled() {
         return true;

@@ -5,11 +5,11 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Networks that are trusted to tell the truth about their clients, such as that of a proxy in front. Immutable. */
+/** An immutable set of IP networks, such as the proxies that are trusted to report client addresses. */
 public final class TrustedNetworks {
     public static final TrustedNetworks NONE = new TrustedNetworks(List.of());
 
-    /** Every address. */
+    /** Contains every address. */
     public static final TrustedNetworks ALL =
             new TrustedNetworks(List.of(new Network(new byte[4], 0), new Network(new byte[16], 0)));
 
@@ -22,8 +22,8 @@ public final class TrustedNetworks {
     }
 
     /**
-     * @param cidrs such as {@code 10.0.0.0/8}, {@code fd00::/8} or a single address
-     * @throws IllegalArgumentException if one is invalid; the message names it
+     * @param cidrs networks such as {@code 10.0.0.0/8} or {@code fd00::/8}, or single addresses
+     * @throws IllegalArgumentException if an entry is invalid
      */
     public static TrustedNetworks parse(List<String> cidrs) {
         List<Network> parsed = new ArrayList<>();
@@ -49,7 +49,7 @@ public final class TrustedNetworks {
     private static Network parse(String cidr) {
         int slash = cidr.indexOf('/');
         String literal = slash < 0 ? cidr : cidr.substring(0, slash);
-        // Only IP addresses. A name would be resolved, and trust must not depend on DNS.
+        // Accept only IP literals, because trust must not depend on DNS.
         InetAddress parsed = NetUtil.createInetAddressFromIpAddressString(literal);
         if (parsed == null) {
             throw new IllegalArgumentException("not a network in CIDR form: " + cidr);

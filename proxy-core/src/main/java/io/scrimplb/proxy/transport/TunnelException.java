@@ -3,8 +3,10 @@ package io.scrimplb.proxy.transport;
 import java.net.ConnectException;
 
 /**
- * A connection through a tunnel could not be made, or has failed. Like a refusal, and unlike silence, it says nothing about the other
- * connections to that host. Without a stack trace, since most streams end without anybody asking why.
+ * Signals that a connection through a tunnel could not be opened or has failed. Like a refused connection, it does not
+ * imply that other connections to the host are broken.
+ *
+ * <p>The exception has no stack trace, because it is common and rarely inspected.
  */
 public final class TunnelException extends ConnectException {
     private static final long serialVersionUID = 1L;
@@ -23,22 +25,22 @@ public final class TunnelException extends ConnectException {
         this.missing = missing;
     }
 
-    /** The tunnel itself is missing, and its backend probably connects again soon. */
+    /** Returns an exception for a tunnel that is down, whose backend will probably reconnect soon. */
     public static TunnelException missing(String reason) {
         return new TunnelException(reason, true);
     }
 
-    /** The tunnel or its backend takes no further stream. */
+    /** Returns an exception for a tunnel or backend that has reached its stream limit. */
     public static TunnelException full() {
         return new TunnelException(FULL);
     }
 
-    /** Whether a failure is one of {@link #full}. */
+    /** Returns whether an exception was created by {@link #full}. */
     public static boolean isFull(Throwable cause) {
         return cause instanceof TunnelException && FULL.equals(cause.getMessage());
     }
 
-    /** Whether a failure is one of {@link #missing}. */
+    /** Returns whether an exception was created by {@link #missing}. */
     public static boolean isMissing(Throwable cause) {
         return cause instanceof TunnelException tunnel && tunnel.missing;
     }

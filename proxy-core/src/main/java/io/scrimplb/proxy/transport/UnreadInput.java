@@ -16,21 +16,22 @@ import java.nio.channels.ReadableByteChannel;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * Looks for input that has arrived on a connection, but that the event loop has not read yet. A connection must have none when it gets
- * another request, because these bytes would be taken for the response. Each event loop has one instance, which only its thread uses.
+ * Looks for input that has arrived on an endpoint connection but that the event loop has not read yet. A connection
+ * with unread input must not be reused, because those bytes would be mistaken for the response to the next request.
+ * Each event loop has one instance, which only its thread uses.
  */
 public final class UnreadInput {
-    /** Room for the largest TLS record, so that a TLS handler can decrypt what was found. */
+    /** The buffer size. It fits the largest TLS record, so that a TLS handler can decrypt the input that is read. */
     private static final int BYTES = 18 * 1024 + 5;
 
     private final ByteBuffer found = ByteBuffer.allocateDirect(BYTES);
 
-    /** A channel that is not a socket, and keeps its unread input itself. */
+    /** A channel that is not a socket and buffers its own unread input. */
     public interface Source {
-        /** Does for this channel what {@link UnreadInput#isAbsent} does for a socket. */
+        /** The equivalent of {@link UnreadInput#isAbsent} for this channel. */
         boolean hasNoUnreadInput();
 
-        /** Whether so much is unread that the sender may be waiting with more. */
+        /** Returns whether enough data is unread that flow control may be blocking the sender. */
         boolean mayBlockSender();
     }
 
@@ -55,11 +56,14 @@ public final class UnreadInput {
     }
 
     /**
-     * Makes the peer send the input that it holds back. A server without {@code TCP_NODELAY} keeps a small write until its previous one is
-     * acknowledged (RFC 9293, 3.7.4), and Linux delays that acknowledgement until the next request. The bytes would then always arrive just
-     * too late for {@link #isAbsent}. Costs a system call and a packet.
+     * Sends an immediate ACK, so that any data that the server is holding back arrives in time for {@link #isAbsent}.
+     * This costs a system call and a packet.
      *
-     * @return false if that is impossible, as for a tunnel or on other systems. The connection must then not be reused
+     * <p>A server without {@code TCP_NODELAY} holds back a small write until its previous write is acknowledged (RFC
+     * 9293, 3.7.4). Linux would normally send that ACK with the next request, when the connection has already been
+     * reused.
+     *
+     * @return false if the channel does not support this, in which case the connection must not be reused
      */
     public static boolean solicit(Channel channel) {
         try {

@@ -22,20 +22,29 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A connection of a tunnel at the backend, which connects each stream to an application. Used on the thread of the tunnels. */
+/**
+ * The backend side of a tunnel connection, which connects each incoming stream to an application. Confined to the
+ * tunnel thread.
+ */
 final class AgentConnection extends TunnelConnection {
     static final String CONNECTED = "200";
 
-    /** Only for the time of a round trip; the load balancer's pings keep the connection alive. */
+    /**
+     * The backend pings rarely, and only to measure the round-trip time. The load balancer's pings keep the connection
+     * alive.
+     */
     private static final int PING_TICKS = 20;
 
-    /** Some routers forget a connection after 30 s of silence. */
+    /** Ping interval of an idle connection. Some routers drop a connection after 30 s of silence. */
     private static final long REST_MILLIS = 25_000;
 
-    /** The first connection of a tunnel finds a fault for all, while a request still waits. The load balancer cannot report one. */
+    /**
+     * How often the backend pings on a tunnel's first connection while it is idle, to detect a broken tunnel. The
+     * interval is short, so that the backend can reconnect before requests waiting at the load balancer time out.
+     */
     private static final long FIRST_SLOT_REST_MILLIS = 3_000;
 
-    /** For each address of an application. */
+    /** Connect timeout for each of an application's addresses. */
     private static final Duration CONNECT = Duration.ofSeconds(3);
 
     private final EventLoops loops;
@@ -50,8 +59,8 @@ final class AgentConnection extends TunnelConnection {
 
     /**
      * @param destinations see {@link TunnelAgent#TunnelAgent}
-     * @param full whether this process has too many streams
-     * @param changed runs when the load balancer says that it stops
+     * @param full reports whether this process has too many streams
+     * @param changed called on each tick and when the load balancer announces its shutdown
      */
     AgentConnection(
             Channel channel,
@@ -79,7 +88,7 @@ final class AgentConnection extends TunnelConnection {
         return settings;
     }
 
-    /** Whether the load balancer will go on to use it, as far as is known. */
+    /** Returns whether the connection appears healthy and the load balancer is expected to keep using it. */
     boolean isGood() {
         return channel.isActive() && !goneAway && !isDoubtful();
     }
@@ -148,7 +157,9 @@ final class AgentConnection extends TunnelConnection {
         }
     }
 
-    /** A channel on the thread of the tunnels, which accepts the stream when it connects. */
+    /**
+     * Creates a channel for a stream. The channel runs on the tunnel thread. Connecting the channel accepts the stream.
+     */
     private StreamChannel channelFor(int streamId) {
         return new StreamChannel(loop, 1, (created, to) -> {
             TunnelStream own = new TunnelStream(created, loop.executor());
@@ -157,7 +168,7 @@ final class AgentConnection extends TunnelConnection {
         });
     }
 
-    /** The listener gets a channel with the addresses of this connection. */
+    /** Passes a stream to a local listener, as a channel with this connection's addresses. */
     private void handOver(int streamId, Destination.Listener listener) {
         StreamChannel client = new StreamChannel(listener.loop(), TunnelHub.UNREAD_WEIGHT, (created, to) -> {
             TunnelStream own = new TunnelStream(created, loop.executor());
@@ -166,7 +177,7 @@ final class AgentConnection extends TunnelConnection {
         });
         EventLoops.limitBuffers(client);
         listener.loop().executor().register(client);
-        // Before the channel becomes active, and when it knows its addresses.
+        // Add the handler once the channel has its addresses, but before it becomes active.
         client.connect(
                 channel.remoteAddress(),
                 channel.localAddress(),
@@ -191,7 +202,7 @@ final class AgentConnection extends TunnelConnection {
         }
     }
 
-    /** Tries one address after the other. */
+    /** Connects a stream to the application, trying each address in order. */
     private void connect(int streamId, List<InetSocketAddress> addresses, TunnelConnectError otherwise) {
         if (wanted(streamId) == null) {
             return;
@@ -201,7 +212,8 @@ final class AgentConnection extends TunnelConnection {
             return;
         }
         loops.dialer().connect(loop, new Dial(addresses.get(0), CONNECT, null), new Application(streamId), cause -> {
-            // An address that this host lacks, such as ::1, must not hide that another one refused.
+            // Try the next address. If all fail, report a refusal in preference to a timeout, which may only mean that
+            // this host lacks an address such as ::1.
             boolean silent = otherwise != TunnelConnectError.REFUSED
                     && Prober.Result.of(cause).isSilent();
             connect(
@@ -211,7 +223,7 @@ final class AgentConnection extends TunnelConnection {
         });
     }
 
-    /** Null if the load balancer has given up. */
+    /** Returns the stream, or null if the load balancer has abandoned it. */
     private @Nullable WireStream wanted(int streamId) {
         return channel.isActive() ? streams().get(streamId) : null;
     }
@@ -220,7 +232,8 @@ final class AgentConnection extends TunnelConnection {
         StreamChannel client = channelFor(stream.id);
         EventLoops.limitBuffers(client);
         client.confirmReuseIf(() -> application.isActive() && loop.unreadInput().isAbsent(application));
-        // The relay turns both on. What arrives before must neither be lost nor close a channel.
+        // Pause reading until the relay starts, so that early data is not lost. Allow half-closure, so that an early
+        // end of input does not close the channel.
         for (Channel side : List.of(client, application)) {
             side.config().setAutoRead(false);
             side.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
@@ -232,7 +245,7 @@ final class AgentConnection extends TunnelConnection {
                                 .start(Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER));
     }
 
-    /** First in the pipeline of a connection to an application. */
+    /** The first handler of a connection to an application. */
     private final class Application extends FailedWrites {
         private final int streamId;
 

@@ -22,22 +22,29 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sockets of the UDP flows at a backend. A socket outlives a stream that is reset or lost. So the application sees the same source port
- * when the flow comes back through another tunnel, or from the next process of its load balancer. Used on the thread of the tunnels.
+ * Manages a backend's sockets for tunnelled UDP flows. Confined to the tunnel thread.
+ *
+ * <p>If a flow's tunnel stream breaks, its socket is kept for a while. The application then sees the same source port
+ * when the flow resumes, for example after the load balancer restarts.
  */
 final class AgentFlows {
-    /** Half of the streams of one tunnel. The others stay for TCP. */
+    /** Limits UDP flows to half of a tunnel's streams, leaving the rest for TCP. */
     static final int MAX_FLOWS = TunnelConnection.SLOTS * TunnelConnection.MAX_STREAMS / 2;
 
-    /** How long a socket waits for its next stream. Longer than it takes to give up a silent tunnel and to open another. */
+    /**
+     * How long a socket is kept without a stream. This exceeds the time needed to detect a dead tunnel and reconnect.
+     */
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** A first datagram up to this size is kept, to try it at the application's next address. */
+    /**
+     * Maximum size at which a flow's first datagram is saved for a retry. If the application has several addresses and
+     * one refuses the datagram, it is resent to the next.
+     */
     private static final int MAX_SPARE_BYTES = 1_500;
 
     private static final Duration CONNECT = Duration.ofSeconds(3);
 
-    /** @param number chosen by the load balancer */
+    /** @param number the flow ID chosen by the load balancer */
     record Key(TunnelTarget target, long number) {}
 
     private final EventLoops loops;
@@ -46,17 +53,20 @@ final class AgentFlows {
     private final ByteAllowance allowance = new ByteAllowance(DatagramFrames.ALL_WAITING_BYTES);
     private final Map<Key, Flow> flows = new HashMap<>();
 
-    /** Those without a stream, and since when. The oldest comes first. */
+    /** Maps each flow that has lost its stream to the time of the loss. The oldest entry comes first. */
     private final Map<Flow, Long> kept = new LinkedHashMap<>();
 
-    /** @param maxStreams of this process. Flows get a third, since each takes more memory than a stream for TCP */
+    /**
+     * @param maxStreams the process's stream limit. UDP flows may use only a third of this limit, because a flow needs
+     *     more memory than a TCP stream
+     */
     AgentFlows(EventLoops loops, long maxStreams) {
         this.loops = loops;
         this.loop = loops.loops().get(0);
         this.maxFlows = Math.min(Math.min(MAX_FLOWS, maxStreams / 3), FileLimit.OPEN_FILES / 4);
     }
 
-    /** Whether a flow can have a stream. May close a socket that has none. */
+    /** Returns whether there is room for a flow, closing the oldest streamless socket if necessary. */
     boolean makeRoom(Key key) {
         if (flows.containsKey(key)) {
             return true;
@@ -67,13 +77,13 @@ final class AgentFlows {
         return flows.size() < maxFlows;
     }
 
-    /** Relays the datagrams of a stream, in place of those of the flow's last one. */
+    /** Attaches a stream to a flow, replacing the flow's previous stream. */
     void relay(Key key, Destination.Sockets to, Channel stream) {
         Flow flow = flows.computeIfAbsent(key, unknown -> new Flow(key, to));
         flow.attach(flow.new Side(stream));
     }
 
-    /** Closes the sockets that have waited in vain. */
+    /** Closes the sockets that have had no stream for too long. */
     void expire(long nowNanos) {
         while (!kept.isEmpty() && nowNanos - kept.values().iterator().next() >= KEPT_NANOS) {
             kept.keySet().iterator().next().end();
@@ -118,7 +128,8 @@ final class AgentFlows {
         private void send(ByteBuf datagram) {
             int address = tried;
             if (!link.send(datagram) && tried != address) {
-                // The refusal of an earlier datagram has led to the next address.
+                // An earlier datagram was refused and the flow has moved to the next address, so resend this datagram
+                // there.
                 send(datagram);
                 return;
             }
@@ -190,12 +201,12 @@ final class AgentFlows {
             }
         }
 
-        /** One stream of the flow. */
+        /** Handles one tunnel stream that carries this flow's datagrams. */
         private final class Side extends ChannelInboundHandlerAdapter {
             private final Channel stream;
             private final DatagramFrames frames;
 
-            /** Whether the load balancer has not ended the flow on purpose. */
+            /** Whether the stream failed, as opposed to being closed deliberately by the load balancer. */
             private boolean broken;
 
             Side(Channel stream) {
@@ -229,7 +240,7 @@ final class AgentFlows {
                 ctx.close();
             }
 
-            /** Also follows if the stream has never become active. */
+            /** Handles the end of the stream. This event fires even if the stream never became active. */
             @Override
             public void channelUnregistered(ChannelHandlerContext ctx) {
                 if (side == this && broken) {

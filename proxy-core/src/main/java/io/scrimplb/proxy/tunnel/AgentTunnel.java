@@ -23,20 +23,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The tunnel from a backend to one load balancer. Keeps its slots filled, one attempt at a time. Used on the thread of the tunnels. */
+/**
+ * The tunnel from a backend to one load balancer. A tunnel consists of a fixed number of parallel connections, whose
+ * positions are called slots. This class keeps every slot connected, making one connection attempt at a time. Confined
+ * to the tunnel thread.
+ */
 final class AgentTunnel {
-    /** Starts HTTP/2 on a channel from which the load balancer's first bytes have come. */
+    /** Starts HTTP/2 on a channel once the load balancer's first bytes have arrived. */
     interface Speaker {
         AgentConnection begin(Channel channel, int slot, Runnable changed);
     }
 
-    /** Enough to repeat a lost packet. The kernel would wait longer and longer, and miss that the network is back. */
+    /**
+     * The connect timeout, long enough for one SYN retransmission. After an outage, frequent new attempts reconnect
+     * sooner than one long attempt, whose retransmissions back off exponentially.
+     */
     private static final int CONNECT_MILLIS = 2_000;
 
-    /** For TLS, and for the load balancer to learn of this backend. */
+    /** Timeout for the TLS handshake and for the load balancer to learn about this backend. */
     private static final long OPEN_SECONDS = 10;
 
-    /** After a failure. Doubled each time, up to the longest. */
+    /** Initial reconnect delay. It doubles after each failure, up to the maximum. */
     private static final long PAUSE_MILLIS = 50;
 
     private static final long LONGEST_PAUSE_MILLIS = 1_000;
@@ -50,7 +57,7 @@ final class AgentTunnel {
     private final @Nullable AgentConnection[] slots = new AgentConnection[TunnelConnection.SLOTS];
     private long pauseMillis = PAUSE_MILLIS;
 
-    /** Whether an attempt, or the pause after one, is going on. */
+    /** Whether a connection attempt or the delay after it is in progress. */
     private boolean busy;
 
     private boolean stopped;
@@ -65,17 +72,17 @@ final class AgentTunnel {
         this.outage = new TunnelAgent.Outage(reason, Instant.now());
     }
 
-    /** Empty while at least one connection works. Any thread. */
+    /** Returns the current outage, or empty if at least one connection works. May be called from any thread. */
     Optional<TunnelAgent.Outage> outage() {
         return Optional.ofNullable(outage);
     }
 
-    /** Makes no more connections. */
+    /** Stops opening new connections. */
     void stop() {
         stopped = true;
     }
 
-    /** Finds out whether the connections that rest still work. */
+    /** Pings the idle connections to check that they still work. */
     void verify() {
         for (AgentConnection connection : slots) {
             if (connection != null) {
@@ -84,7 +91,7 @@ final class AgentTunnel {
         }
     }
 
-    /** Connects if a slot needs it. */
+    /** Starts a connection attempt if any of the tunnel's parallel connections is missing or not working. */
     void check() {
         int empty = -1;
         boolean any = false;
@@ -103,13 +110,19 @@ final class AgentTunnel {
         }
         if (empty >= 0 && !busy && !stopped) {
             busy = true;
-            // What has broken one connection has often broken all.
+            // Ping the remaining connections, because whatever broke this one may have broken them too.
             verify();
             new Attempt(empty).begin();
         }
     }
 
-    /** Differs by the address. Two addresses may lead to one load balancer, where their connections would replace each other for ever. */
+    /**
+     * Returns the number that identifies a tunnel connection. At the load balancer, a new connection replaces any older
+     * connection with the same number.
+     *
+     * <p>This backend may reach the same load balancer at two addresses. The number therefore includes a hash of the
+     * address, so that the two tunnels do not keep replacing each other's connections.
+     */
     private int numberOf(int slot) {
         return Math.floorMod(loadBalancer.hashCode(), Integer.MAX_VALUE / slots.length) * slots.length + slot;
     }
@@ -130,7 +143,7 @@ final class AgentTunnel {
                     channel.pipeline().addLast(Attempt.this);
                 }
             };
-            // Not by the dialer, whose sockets have a receive buffer that is too small for a long line.
+            // Bypass the dialer, whose receive buffers are too small for a high-latency link.
             ChannelFuture connecting = new Bootstrap()
                     .group(loop.executor())
                     .channel(NioSocketChannel.class)
@@ -154,7 +167,10 @@ final class AgentTunnel {
                             TimeUnit.SECONDS);
         }
 
-        /** The load balancer speaks first. Frames of this side could arrive while it still moves the connection to its tunnels. */
+        /**
+         * Starts HTTP/2 when the load balancer's first bytes arrive. Sending earlier could deliver frames while the
+         * load balancer is still handing the connection to its tunnel thread.
+         */
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             if (over || stopped) {
@@ -171,8 +187,8 @@ final class AgentTunnel {
                 reason = "the connection was lost";
                 pauseMillis = PAUSE_MILLIS;
             } finally {
-                // Also after a success, so that a connection that ends at once is not made again at full speed. And if
-                // there was no memory, or no attempt would follow.
+                // Always schedule the next check for missing connections, even after an OutOfMemoryError. The delay
+                // prevents a tight reconnect loop if this connection closes immediately.
                 pause();
             }
         }
@@ -188,7 +204,7 @@ final class AgentTunnel {
             failed("it closed the connection");
         }
 
-        /** Returns false if the attempt was over before. */
+        /** Records a failure and schedules a retry. Returns false if the attempt had already ended. */
         private boolean failed(String why) {
             if (over) {
                 return false;
@@ -200,7 +216,10 @@ final class AgentTunnel {
             return true;
         }
 
-        /** By chance up to a half shorter, so that many backends do not return all at once. */
+        /**
+         * Schedules the next check. The delay is randomly shortened by up to half, so that backends do not all
+         * reconnect at once.
+         */
         private void pause() {
             check();
             if (!stopped) {

@@ -7,25 +7,26 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes of a stream that wait for their reader. They take little more memory than their number, however they arrive: the window of a stream
- * counts bytes, and a hostile side could send them one by one. Not thread-safe.
+ * A queue of a stream's unread bytes that merges small pieces into larger buffers. Flow control limits only the number
+ * of bytes, so without merging, a hostile peer could send single bytes and make each occupy its own buffer. Not
+ * thread-safe.
  */
 final class ByteQueue {
-    /** A buffer that is shorter grows to take the next bytes. */
+    /** New bytes are appended to the last buffer if it holds less than this. */
     private static final int SHORT_BYTES = 4096;
 
     private final ArrayDeque<ByteBuf> buffers = new ArrayDeque<>(2);
 
-    /** Adds a copy of the next bytes. They may be a small part of a large buffer, which must not be kept. */
+    /** Appends a copy of the next {@code length} bytes, so that a large source buffer is not retained. */
     void copy(ByteBuf bytes, int length) {
         if (!append(bytes, length)) {
             buffers.add(TightAllocator.INSTANCE.directBuffer(length).writeBytes(bytes, length));
         }
     }
 
-    /** Takes all bytes of others. */
+    /** Moves all bytes from another queue to this queue. */
     void take(ByteQueue others) {
-        // Removed only afterwards, so that each buffer has an owner if there is no memory to append it.
+        // Remove each buffer only after appending it, so that it is not leaked if allocation fails.
         for (ByteBuf next = others.buffers.peek(); next != null; next = others.buffers.peek()) {
             if (append(next, next.readableBytes())) {
                 next.release();
@@ -42,7 +43,8 @@ final class ByteQueue {
             return false;
         }
         if (last.writableBytes() < length) {
-            // Not pooled: a pool would keep what stalled streams once took, and lack it for everything else.
+            // Grow into an unpooled buffer. Stalled streams can queue a lot of data, and a pool would keep that memory
+            // even after they end.
             int capacity = Math.max(last.readableBytes() + length, Math.min(2 * last.readableBytes(), SHORT_BYTES));
             ByteBuf wider =
                     UnpooledByteBufAllocator.DEFAULT.directBuffer(capacity).writeBytes(last);
@@ -54,7 +56,7 @@ final class ByteQueue {
         return true;
     }
 
-    /** The oldest buffer, which the caller has to release; null if there is none. */
+    /** Removes and returns the oldest buffer, which the caller must release, or returns null if the queue is empty. */
     @Nullable
     ByteBuf poll() {
         return buffers.poll();

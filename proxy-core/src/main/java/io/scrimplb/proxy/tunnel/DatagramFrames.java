@@ -18,29 +18,29 @@ import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries datagrams in a stream of a tunnel. Each one follows its length in two bytes, as in RFC 4571. Drops what the stream does not take
- * soon. Used on the event loop of the stream.
+ * Carries datagrams over a tunnel stream, each prefixed with a two-byte length as in RFC 4571. Datagrams that cannot be
+ * sent promptly are dropped. Confined to the stream's event loop.
  */
 final class DatagramFrames extends ChannelInboundHandlerAdapter implements DatagramLink.Carrier {
-    /** The method of such a stream. An older backend refuses it, as it does all methods but CONNECT. */
+    /** The request method of a datagram stream. Older backends reject it, like any method other than CONNECT. */
     static final String METHOD = "CONNECT-UDP";
 
-    /** The field with the number of the flow. */
+    /** The header that carries the flow ID. */
     static final String FLOW_FIELD = "flow";
 
-    /** What may wait in all such streams of a process. */
+    /** Maximum number of bytes queued across all datagram streams in the process. */
     static final long ALL_WAITING_BYTES = MemoryBudget.DIRECT_BYTES / 16;
 
-    /** What may wait in one stream, beyond its window. More would only come late. */
+    /** Maximum number of bytes queued per stream beyond its window. A longer queue would only add delay. */
     static final int MAX_WAITING_BYTES = 256 * 1024;
 
-    /** For the objects of a datagram that waits. */
+    /** Estimated object overhead of a queued datagram. */
     private static final int OVERHEAD_BYTES = 256;
 
-    /** In place of a length, which is never so large: nothing listens at the endpoint. */
+    /** A reserved length value that means that nothing is listening at the endpoint. */
     private static final int UNREACHABLE = 0xffff;
 
-    /** In place of a length: the next frame is no datagram, but the address and port of the backend's socket. */
+    /** A reserved length value that means that the next frame holds the address and port of the backend's socket. */
     private static final int SOURCE = 0xfffe;
 
     private final Channel stream;
@@ -54,13 +54,13 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
     private int length;
     private int missingBytes;
 
-    /** The beginning of a datagram that comes in pieces; null if there is none, or no room for it. */
+    /** The partially received datagram, or null if there is none or it is being dropped for lack of memory. */
     private @Nullable ByteBuf partial;
 
     /**
-     * Has to become the first handler of the stream.
+     * Creates a handler that must be added first in the stream's pipeline.
      *
-     * @param onThisHost whether the other side is a backend on this host. The addresses of other hosts mean nothing here
+     * @param onThisHost whether the peer is a backend on this host; source addresses from other hosts are ignored
      */
     DatagramFrames(Channel stream, ByteAllowance ofTunnel, boolean onThisHost) {
         this.onThisHost = onThisHost;
@@ -83,7 +83,7 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
                     allowance.release(cost);
                 });
         if (!flushScheduled) {
-            // After the reads of this turn, because a flush may wake another thread.
+            // Flush once after this loop iteration's reads, because each flush may wake another thread.
             flushScheduled = true;
             stream.eventLoop().execute(() -> {
                 flushScheduled = false;
@@ -93,7 +93,7 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
         return true;
     }
 
-    /** Tells the load balancer from where the application gets the datagrams. */
+    /** Tells the load balancer the source address that the application sees. */
     void sendSource(InetSocketAddress source) {
         byte[] host = source.getAddress().getAddress();
         int bytes = host.length + Short.BYTES;

@@ -5,12 +5,14 @@ import io.scrimplb.proxy.transport.Loop;
 import java.net.InetSocketAddress;
 import java.util.List;
 
-/** Where a backend leads a stream that a load balancer opens. */
+/** The local destination to which a backend connects a stream opened by a load balancer. */
 public sealed interface Destination {
     /** Refuses the stream. */
     Destination NONE = new Sockets(List.of());
 
-    /** Learns the addresses of the UDP sockets that lead to a destination. Runs on the thread of the tunnels. */
+    /**
+     * A listener for the source addresses of the UDP sockets that send to a destination. Called on the tunnel thread.
+     */
     interface Sources {
         Sources IGNORED = new Sources() {};
 
@@ -20,7 +22,7 @@ public sealed interface Destination {
         default void closed(InetSocketAddress source) {}
     }
 
-    /** @param addresses of an application, in the order of trying */
+    /** @param addresses the application's addresses, in the order in which they are tried */
     record Sockets(List<InetSocketAddress> addresses, Sources sources) implements Destination {
         public Sockets(List<InetSocketAddress> addresses) {
             this(addresses, Sources.IGNORED);
@@ -28,9 +30,10 @@ public sealed interface Destination {
     }
 
     /**
-     * A listener of this process. It gets the stream without a socket between them, so no other program can pose as the tunnel.
+     * A listener in this process. It receives the stream directly, without a socket, so no other program can
+     * impersonate the tunnel.
      *
-     * @param loop serves the stream
+     * @param loop the event loop that serves the stream
      * @param first the first handler, as for an accepted connection
      */
     record Listener(Loop loop, ChannelHandler first) implements Destination {}

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Passes tasks between event loops. The other loop is woken once, after the tasks that wait in this one. If it woke for each task, two
- * loops on one processor would take turns for each request. Thread-safe.
+ * Passes tasks between event loops with batched wake-ups. The target loop is woken once, after the source loop has run
+ * its pending tasks. Waking it for every task would cause a context switch per request when both loops share a
+ * processor. Thread-safe.
  */
 final class Handover implements Runnable {
     private static final FastThreadLocal<Handover> OF_THREAD = new FastThreadLocal<>() {
@@ -21,10 +22,10 @@ final class Handover implements Runnable {
 
     private static final Runnable NOTHING = () -> {};
 
-    /** The loops that have got tasks from this thread, and may sleep. */
+    /** The loops that have received tasks from this thread but have not been woken yet. */
     private final List<EventLoop> unwoken = new ArrayList<>();
 
-    /** Adds a task to those of a loop. Returns false if that loop has ended, as happens when the process stops. */
+    /** Submits a task to a loop. Returns false if that loop has terminated, as during shutdown. */
     static boolean run(EventLoop from, EventLoop to, Runnable task) {
         if (from == to || !from.inEventLoop() || !(to instanceof AbstractEventExecutor other)) {
             return execute(to, task);

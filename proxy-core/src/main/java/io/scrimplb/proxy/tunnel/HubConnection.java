@@ -9,19 +9,25 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** A connection of a tunnel at the load balancer, which opens the streams. Used on the thread of the tunnels. */
+/** The load balancer side of a tunnel connection, which opens the streams. Confined to the tunnel thread. */
 final class HubConnection extends TunnelConnection {
     private static final int PING_TICKS = 2;
 
-    /** Longer than at the backend, whose ping begins the rest anew. */
+    /**
+     * How long the load balancer waits before pinging an idle connection. The backend pings more often than this, and
+     * each of its pings restarts the timer, so the load balancer rarely has to ping.
+     */
     private static final long REST_MILLIS = 35_000;
 
-    /** From this stream id on, the backend is asked for another connection, long before the ids run out. */
+    /** Stream ID at which the backend is asked to open a new connection, well before the IDs run out. */
     private static final int MANY_STREAMS = 1 << 30;
 
     /**
-     * Pings and settings that a backend may send at once. Each tick allows one more, which is far more than it needs. Their answers wait in
-     * memory if it does not read.
+     * Maximum burst of PING and SETTINGS frames from a backend. After a burst, one more frame is allowed per timer
+     * tick.
+     *
+     * <p>Each of these frames must be acknowledged. Without a limit, a backend that sends but never reads could make
+     * the acknowledgements pile up in memory.
      */
     static final int MAX_QUESTIONS = 32;
 
@@ -33,18 +39,21 @@ final class HubConnection extends TunnelConnection {
     private boolean retired;
     private boolean backendRests;
 
-    /** @param changed is told when the connection is ready, and when it takes no new streams any more */
+    /** @param changed called when the connection becomes ready, and when it stops accepting new streams */
     HubConnection(Channel channel, StreamWindow.Budget budget, Consumer<HubConnection> changed) {
         super(channel, false, new Http2Settings().pushEnabled(false).maxConcurrentStreams(0), PING_TICKS, budget);
         this.changed = changed;
     }
 
-    /** Which connection of its backend this is; -1 before it has said so. */
+    /**
+     * Returns the number that the backend assigned to this connection, or -1 if it is not known yet. A new connection
+     * with the same number replaces this connection.
+     */
     long slot() {
         return slot;
     }
 
-    /** Whether the backend wants new streams here. */
+    /** Returns whether the backend accepts new streams on this connection. */
     boolean isReady() {
         return slot >= 0 && !retired && channel.isActive();
     }
@@ -53,12 +62,15 @@ final class HubConnection extends TunnelConnection {
         return isReady() && streams().size() < allowedStreams && nextId > 0;
     }
 
-    /** A new stream goes to the connection with the least. So small requests avoid one that carries a download. */
+    /**
+     * Returns a load score based on open streams and recent traffic. New streams use the least loaded connection, so
+     * small requests avoid a connection that carries a download.
+     */
     long load() {
         return isDoubtful() ? Long.MAX_VALUE : streams().size() + recentBytes() / StreamWindow.FIRST_BYTES;
     }
 
-    /** Asks the backend to connect a stream to one of its endpoints. There has to be room. */
+    /** Asks the backend to connect a stream to one of its endpoints. The connection must have room for it. */
     void open(TunnelStream stream, TunnelTarget target) {
         stream.target(target);
         int id = nextId;
@@ -71,7 +83,7 @@ final class HubConnection extends TunnelConnection {
         }
     }
 
-    /** Opens no more streams, and closes when the present ones have ended. */
+    /** Stops opening streams, and closes the connection once the existing streams have ended. */
     void retire() {
         if (!retired) {
             retired = true;
@@ -100,7 +112,7 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     void tick() {
-        // First, because the tick may add a ping.
+        // Check whether all output has been sent before calling super.tick(), which may queue a ping.
         boolean drained = writer.isDrained();
         super.tick();
         questions = Math.max(0, questions - 1);
@@ -116,7 +128,8 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     long restMillis() {
-        // Only ticks forget questions, and one tick comes before each rest.
+        // Do not suspend the timer while several PING and SETTINGS frames still count against the flood limit. Only
+        // timer ticks lower that count, so ordinary pings could otherwise add up to the limit.
         return backendRests && !retired && questions <= 1 ? REST_MILLIS : 0;
     }
 

@@ -10,18 +10,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tunnel to one address at a load balancer: its connections, and the streams that wait for one. It outlives both the connections and
- * the runs of its backend. Used on the thread of the tunnels.
+ * The load balancer's state for one tunnel address: its connections, and the streams waiting for a connection. It
+ * survives reconnects and backend restarts. Confined to the tunnel thread.
  */
 final class HubTunnel {
-    /** One for each slot, and those that were replaced but still carry streams. The oldest makes room. */
+    /**
+     * Maximum number of connections, including replaced connections that still carry streams. Beyond this, the oldest
+     * is closed.
+     */
     static final int MAX_CONNECTIONS = 3 * TunnelConnection.SLOTS;
 
     private final StreamWindow.Budget budget;
     private final ByteAllowance datagrams;
     private final List<HubConnection> connections = new ArrayList<>();
 
-    /** With their targets. Each belongs to a request, and leaves at its deadline. */
+    /** The streams waiting for a connection, with their targets. Each is removed when its request times out. */
     private final Map<TunnelStream, TunnelTarget> waiting = new LinkedHashMap<>();
 
     private volatile int ready;
@@ -32,17 +35,19 @@ final class HubTunnel {
         this.datagrams = datagrams;
     }
 
-    /** For the datagrams that wait in its streams. Any thread. */
+    /** Returns the allowance for datagrams queued in this tunnel's streams. May be called from any thread. */
     ByteAllowance datagrams() {
         return datagrams;
     }
 
-    /** Connections that take new streams. Any thread. */
+    /** Returns the number of connections that accept new streams. May be called from any thread. */
     int ready() {
         return ready;
     }
 
-    /** Those of the newest connection; null before the first. Any thread. */
+    /**
+     * Returns the addresses of the newest connection, or null if there has been none. May be called from any thread.
+     */
     TunnelHub.@Nullable Ends ends() {
         return ends;
     }
@@ -51,7 +56,7 @@ final class HubTunnel {
         return connections.isEmpty() && waiting.isEmpty();
     }
 
-    /** Takes a new connection of the backend. */
+    /** Adds a new connection from the backend. */
     void add(Channel channel) {
         if (connections.size() >= MAX_CONNECTIONS) {
             connections.stream()
@@ -88,7 +93,10 @@ final class HubTunnel {
         }
     }
 
-    /** It may only be slow, so its streams get their time. But it may be dead, so those that have sent nothing yet begin again. */
+    /**
+     * Retires a connection that the backend has replaced with a new one. Streams that are still connecting are reopened
+     * elsewhere. Established streams stay, because the old connection may only be slow rather than dead.
+     */
     private void replaced(HubConnection old) {
         old.retire();
         for (TunnelStream stream : old.takeConnecting()) {
@@ -126,7 +134,7 @@ final class HubTunnel {
         return best;
     }
 
-    /** The present connections get no more streams, and close when theirs have ended. */
+    /** Stops opening streams on the current connections, which close once their streams have ended. */
     void retire() {
         List.copyOf(connections).forEach(this::replaced);
         ready = 0;

@@ -6,8 +6,11 @@ import io.scrimplb.proxy.transport.Sweepable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a stream has received, and its handlers have not read. A socket would keep that in the kernel. Here it takes the memory that the
- * tunnel itself needs, so it counts as held, and the loop cuts off the streams that stall longest. Used on the event loop of the stream.
+ * Buffers the data that a tunnel stream has received but its handlers have not read. Confined to the stream's event
+ * loop.
+ *
+ * <p>The data counts against the memory budget, so that stalled streams can be closed before they use up the memory
+ * that the whole tunnel needs.
  */
 final class ReceiveBacklog implements Sweepable {
     private final Loop loop;
@@ -18,8 +21,8 @@ final class ReceiveBacklog implements Sweepable {
     private int sweepIndex = NOT_SWEPT;
 
     /**
-     * @param weight a byte counts as so many
-     * @param cut makes the stream fail
+     * @param weight the number of bytes charged per buffered byte
+     * @param cut aborts the stream
      */
     ReceiveBacklog(Loop loop, int weight, Runnable cut) {
         this.loop = loop;
@@ -27,19 +30,19 @@ final class ReceiveBacklog implements Sweepable {
         this.cut = cut;
     }
 
-    /** Takes all bytes of others. */
+    /** Moves all bytes from a queue into this backlog. */
     void take(ByteQueue others) {
         unread.take(others);
     }
 
-    /** Call it when the handlers have read what they want. */
+    /** Registers any remaining data with the memory budget. Call this after the handlers have finished reading. */
     void keepRest() {
         if (!unread.isEmpty() && sweepIndex == NOT_SWEPT) {
             loop.addToSweep(this);
         }
     }
 
-    /** The oldest buffer, which the caller has to release; null if there is none. */
+    /** Removes and returns the oldest buffer, which the caller must release, or returns null if there is none. */
     @Nullable
     ByteBuf poll() {
         ByteBuf next = unread.poll();

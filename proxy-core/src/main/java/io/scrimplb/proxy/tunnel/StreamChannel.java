@@ -30,12 +30,16 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream of a tunnel that looks like a socket: with back-pressure, half-close, and a reset by {@code SO_LINGER} 0. What is written stays
- * in the channel's queue until the tunnel has sent it, so the water marks and the count of held memory apply as for a socket. Used on its
- * event loop; see {@link TunnelStream} for the other half.
+ * Presents a tunnel stream as a socket-like channel, with backpressure, half-close, and reset through {@code SO_LINGER}
+ * 0. Written data stays in the channel's queue until the tunnel has sent it, so water marks and memory accounting work
+ * as for a socket. Confined to its event loop. {@link TunnelStream} is its counterpart on the tunnel thread.
  */
 final class StreamChannel extends AbstractChannel implements DuplexChannel, UnreadInput.Source {
-    /** Reads are reported to the other half from this size on. Less than half a window, at which the sender is told. */
+    /**
+     * Consumed bytes are reported to the tunnel thread in batches of at least this size. That thread lets the sender
+     * continue once half a flow-control window has been reported. A batch must be smaller than that, or the sender
+     * could stall.
+     */
     private static final int REPORTED_BYTES = StreamWindow.FIRST_BYTES / 4;
 
     private static final ChannelMetadata METADATA = new ChannelMetadata(false);
@@ -54,10 +58,10 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     private boolean readScheduled;
     private int unreportedBytes;
 
-    /** Buffers at the head of the queue that the other half has already. */
+    /** Number of buffers at the head of the write queue that have been passed to the tunnel thread. */
     private int passedOn;
 
-    /** What follows the unread bytes: the end of the input, a failure, the end of the stream. */
+    /** Events to deliver after the unread bytes: end of input, a failure, or the closing of the stream. */
     private boolean inputEnds;
 
     private @Nullable IOException failure;
@@ -65,15 +69,18 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     private boolean inputShutdown;
     private boolean outputShutdown;
 
-    /** At a load balancer, whether the stream was reused and the backend has not yet confirmed that it was clean. */
+    /**
+     * Used on the load balancer's side. True if the stream was reused for another request, and the backend has not yet
+     * confirmed that the application sent no extra bytes after the previous response.
+     */
     private boolean unconfirmed;
 
-    /** At a backend, tells whether the application has sent nothing that is still unread. */
+    /** On a backend, checks that no data from the application is waiting to be read. */
     private BooleanSupplier applicationIsQuiet = () -> true;
 
     /**
-     * @param unreadWeight an unread byte counts as so many that are held
-     * @param opener begins to open the stream when the channel connects. Called on the channel's event loop
+     * @param unreadWeight the number of bytes charged to the memory budget per unread byte
+     * @param opener starts opening the stream when the channel connects; called on the channel's event loop
      */
     StreamChannel(Loop loop, int unreadWeight, BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener) {
         super(null);
@@ -96,22 +103,23 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Credit is returned in batches, so up to three quarters of the window can be read before the sender gets new credit. The sender may
-     * therefore be waiting as soon as one quarter is unread.
+     * Returns whether flow control may be blocking the sender. This is possible with only a quarter of the window
+     * unread, because the sender is told about consumed data in batches and may not yet know that the rest is free.
      */
     @Override
     public boolean mayBlockSender() {
         return unread.bytes() >= StreamWindow.FIRST_BYTES / 4;
     }
 
-    /** Sets the check that a backend makes before it confirms a reuse. */
+    /** Sets the check that must pass before a backend confirms that this stream may be reused for another request. */
     void confirmReuseIf(BooleanSupplier quiet) {
         applicationIsQuiet = quiet;
     }
 
     /**
-     * Handles a frame with the {@link TunnelWriter#REUSE_MARK}. At a backend, the mark asks for confirmation that the
-     * application has sent no surplus bytes. At a load balancer, the mark is that confirmation.
+     * Handles a frame that carries the {@link TunnelWriter#REUSE_MARK} flag. The load balancer sends this flag when it
+     * reuses a stream for another request. The backend sends the flag back if the application has sent no extra bytes
+     * since its previous response, which confirms that the reuse is safe.
      */
     void marked() {
         if (unconfirmed) {
@@ -121,7 +129,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         }
     }
 
-    // ---- what the other half reports
+    // ---- Events from the tunnel thread
 
     void connected() {
         ChannelPromise promise = connecting;
@@ -133,7 +141,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
             if (!wanted) {
                 closeNow();
             }
-            // The request waits in a buffer now, until the tunnel takes it.
+            // Check the memory budget, because the handlers may just have written a request, which stays buffered until
+            // the tunnel sends it.
             memory.enforce();
         }
     }
@@ -151,7 +160,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         try {
             unread.take(bytes);
         } catch (OutOfMemoryError e) {
-            // What follows must not be read as if nothing were missing.
+            // Abort the stream, because later data must not be delivered after a gap.
             bytes.release();
             cutOff();
         }
@@ -166,8 +175,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * @param cause null if all input has arrived
-     * @param aborted whether the other side does not care for what is still unread
+     * @param cause the failure, or null if all input has arrived
+     * @param aborted whether unread data should be discarded
      */
     void streamClosed(@Nullable IOException cause, boolean aborted) {
         ChannelPromise promise = connecting;
@@ -190,10 +199,10 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         streamClosed(new TunnelException("too much data is queued in its tunnel"), true);
     }
 
-    /** So many buffers were sent, or will never be. */
+    /** Removes buffers that were sent or discarded from the write queue. */
     void written(int buffers) {
         for (int i = 0; i < buffers; i++) {
-            // Asked again each time, because a listener may close the channel.
+            // Fetch the queue each time, because a listener may close the channel.
             ChannelOutboundBuffer queue = unsafe().outboundBuffer();
             if (queue == null) {
                 return;
@@ -210,7 +219,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         readWanted = true;
         if (!readScheduled && !unread.isEmpty()) {
             readScheduled = true;
-            // Later, because a handler is running.
+            // Defer delivery to avoid re-entering the running handler.
             eventLoop().execute(() -> {
                 readScheduled = false;
                 deliver();
@@ -350,7 +359,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         return close();
     }
 
-    // ---- what every channel has
+    // ---- Channel methods
 
     @Override
     protected AbstractUnsafe newUnsafe() {
@@ -379,7 +388,11 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         stream = opener.apply(this, to);
     }
 
-    /** If the tunnel came late or never, the endpoint is not silent. The request may then wait in the queue, as when an application restarts. */
+    /**
+     * Returns the exception to report when connecting times out. If the stream had to wait for its tunnel, the
+     * exception reports a missing tunnel rather than an unresponsive endpoint. This allows the request to be queued for
+     * another attempt.
+     */
     private IOException late() {
         return stream != null && stream.hasBegunAtOnce()
                 ? new ConnectTimeoutException("no answer through the tunnel")

@@ -4,7 +4,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.DefaultChannelConfig;
 
-/** The options of sockets that mean something for a {@link StreamChannel}. */
+/** The socket options that a {@link StreamChannel} supports. */
 final class StreamOptions extends DefaultChannelConfig {
     boolean halfCloses;
     boolean resets;

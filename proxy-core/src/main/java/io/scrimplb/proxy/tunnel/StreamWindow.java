@@ -4,20 +4,20 @@ import io.scrimplb.proxy.transport.MemoryBudget;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How many bytes of a stream may be on their way. They end up in memory if the reader stalls, so the window begins small. It doubles
- * while it is what limits the stream: when a whole window is read within two round trips, as in Chromium's QUIC ("Flow control in QUIC",
- * 2016, auto-tuning). Used on the thread of the tunnels.
+ * The flow-control window of a tunnel stream. It starts small, because a full window is buffered in memory if the
+ * reader stalls. It doubles whenever a whole window is read within two round trips, as in Chromium's QUIC auto-tuning
+ * ("Flow control in QUIC", 2016). Confined to the tunnel thread.
  */
 final class StreamWindow {
     static final int FIRST_BYTES = 64 * 1024;
 
-    /** Enough for 300 Mbit/s at 100 ms. */
+    /** Maximum window size, enough for 300 Mbit/s at a 100 ms round trip. */
     static final int MAX_BYTES = 4 * 1024 * 1024;
 
-    /** On a short line, the threads on both sides take longer than the line. */
+    /** Allowance for thread scheduling on both sides, which dominates on a low-latency link. */
     private static final long THREADS_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** What all windows of a process may grow by, together. */
+    /** The total amount by which all windows in a process may grow. */
     static final class Budget {
         private static final int PART_OF_MEMORY = 8;
 
@@ -43,12 +43,12 @@ final class StreamWindow {
         this.sinceNanos = nowNanos;
     }
 
-    /** Its present size. */
+    /** Returns the current window size. */
     int bytes() {
         return bytes;
     }
 
-    /** Some bytes were read. Returns by how many the window grows. */
+    /** Records consumed bytes and returns the amount by which the window has grown. */
     int read(int count, long roundTripNanos, long nowNanos) {
         readBytes += count;
         if (readBytes < bytes || closed) {
@@ -57,7 +57,8 @@ final class StreamWindow {
         boolean limits = nowNanos - sinceNanos < 2 * (roundTripNanos + THREADS_NANOS);
         readBytes = 0;
         sinceNanos = nowNanos;
-        // No stream takes more than it leaves to the others.
+        // Double the window only if it is the bottleneck, and if the shared budget would still have room for another
+        // window of the new size.
         if (!limits || bytes >= MAX_BYTES || 3L * bytes > budget.leftBytes) {
             return 0;
         }
@@ -67,7 +68,7 @@ final class StreamWindow {
         return more;
     }
 
-    /** Nothing of the stream is in memory any more. May be called repeatedly. */
+    /** Returns the window's growth to the budget once the stream has no buffered data. May be called repeatedly. */
     void close() {
         closed = true;
         budget.leftBytes += bytes - FIRST_BYTES;

@@ -25,16 +25,22 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The tunnels of a backend: one to each load balancer, made again whenever it is lost. Has one thread. Thread-safe. */
+/**
+ * Maintains a backend's tunnel to each load balancer, and reconnects when a tunnel is lost. All tunnels run on one
+ * dedicated thread. Thread-safe.
+ */
 public final class TunnelAgent implements AutoCloseable {
     /**
-     * A tunnel is down.
+     * Describes a tunnel that is down.
      *
-     * @param reason of the last failure, in a few words
+     * @param reason a short description of the latest failure
      */
     public record Outage(String reason, Instant since) {}
 
-    /** Heap for one stream with its socket. At its limit the agent refuses a stream, so that the memory budget need not cut one. */
+    /**
+     * Heap used by one stream and its socket. The stream limit is the usable heap divided by this value, so that new
+     * streams are rejected before existing streams have to be closed for lack of memory.
+     */
     private static final long STREAM_HEAP_BYTES = 2 * Footprint.SOCKET;
 
     private final long maxStreams;
@@ -47,16 +53,17 @@ public final class TunnelAgent implements AutoCloseable {
 
     private volatile boolean inUse;
 
-    // For the thread of the tunnels.
+    // These fields are confined to the tunnel thread.
     private final StreamWindow.Budget budget = new StreamWindow.Budget();
     private final Set<AgentConnection> connections = new HashSet<>();
     private @Nullable AgentFlows flows;
     private boolean stopping;
 
     /**
-     * @param handshake adds the handlers that encrypt to a new channel. They must pass nothing on before the other side has proved that it
-     *     is a load balancer
-     * @param destinations where a target leads that a load balancer asks for. This is all that a tunnel can reach. Must not block
+     * @param handshake adds the TLS handlers to a new channel; they must not pass on any data until the peer has
+     *     authenticated as a load balancer
+     * @param destinations maps a requested target to its local destination, and so defines everything that a tunnel can
+     *     reach; must not block
      */
     public TunnelAgent(Consumer<Channel> handshake, Function<TunnelTarget, Destination> destinations) {
         this(
@@ -65,7 +72,7 @@ public final class TunnelAgent implements AutoCloseable {
                 MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / STREAM_HEAP_BYTES);
     }
 
-    /** @param maxStreams over all tunnels */
+    /** @param maxStreams the stream limit across all tunnels */
     TunnelAgent(Consumer<Channel> handshake, Function<TunnelTarget, Destination> destinations, long maxStreams) {
         this.maxStreams = maxStreams;
         this.handshake = handshake;
@@ -81,24 +88,29 @@ public final class TunnelAgent implements AutoCloseable {
         return flows;
     }
 
-    /** Whether a load balancer had a connection to an application through a tunnel a moment ago. */
+    /** Returns whether any tunnel had an open stream at the last check. */
     public boolean isInUse() {
         return inUse;
     }
 
-    /** Sets the admin addresses, to which no tunnel leads. The test runs on the thread of the tunnels. */
+    /**
+     * Sets the predicate that identifies admin addresses, which tunnels must not reach. It runs on the tunnel thread.
+     */
     public void refuseEndpoints(Predicate<InetSocketAddress> adminAddresses) {
         loops.dialer().refuse(adminAddresses);
     }
 
-    /** Whether a connection to an application comes from a tunnel. */
+    /** Returns whether a tunnel opened the given connection to an application. */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return loops.dialer().hasDialled(from, to);
     }
 
     /**
-     * Sets the load balancers to connect to. Connections to others stay until these close them. Call it also when the network may have failed:
-     * unused connections get a ping at this call. Returns at once.
+     * Sets the load balancers to connect to, without blocking. Connections to removed load balancers stay open until
+     * the peer closes them.
+     *
+     * <p>Each call also tests idle connections with a ping. Call it whenever the network may have failed, even if the
+     * set is unchanged.
      */
     public void follow(Set<InetSocketAddress> loadBalancers) {
         Set<InetSocketAddress> wanted = Set.copyOf(loadBalancers);
@@ -135,7 +147,7 @@ public final class TunnelAgent implements AutoCloseable {
         return connection;
     }
 
-    /** The stream that asks is counted already. */
+    /** Returns whether the stream limit is exceeded. The count already includes the stream being opened. */
     private boolean isOverfull() {
         return streams() > maxStreams;
     }
@@ -146,17 +158,17 @@ public final class TunnelAgent implements AutoCloseable {
                 .sum();
     }
 
-    /** The thread of the tunnels, so that a watchdog can check it. */
+    /** Returns the tunnel thread, so that a watchdog can check it. */
     public Executor thread() {
         return loop.executor();
     }
 
-    /** Why the tunnel to a load balancer is down. Empty if it is open, or not wanted. */
+    /** Returns why the tunnel to a load balancer is down, or empty if it is open or not configured. */
     public Optional<Outage> outage(InetSocketAddress loadBalancer) {
         return Optional.ofNullable(tunnels.get(loadBalancer)).flatMap(AgentTunnel::outage);
     }
 
-    /** Number of load balancers to which a tunnel is open. */
+    /** Returns the number of load balancers with an open tunnel. */
     public int count() {
         return (int) tunnels.values().stream()
                 .filter(tunnel -> tunnel.outage().isEmpty())
@@ -164,9 +176,9 @@ public final class TunnelAgent implements AutoCloseable {
     }
 
     /**
-     * Tells the load balancers to send nothing new, and waits until they have closed their tunnels.
+     * Tells the load balancers to stop opening streams, and waits until they have closed their tunnels.
      *
-     * @return false if the limit was reached first
+     * @return false on timeout
      */
     public boolean drain(Duration limit) {
         run(() -> {
@@ -197,7 +209,7 @@ public final class TunnelAgent implements AutoCloseable {
         }
     }
 
-    /** Closes the tunnels with all that they carry. Blocks for a few seconds at most. */
+    /** Closes all tunnels and their streams. Blocks for at most a few seconds. */
     @Override
     public void close() {
         run(() -> {

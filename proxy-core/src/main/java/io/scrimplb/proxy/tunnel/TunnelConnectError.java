@@ -5,7 +5,7 @@ import io.scrimplb.proxy.transport.TunnelException;
 import java.net.ConnectException;
 import org.jspecify.annotations.Nullable;
 
-/** Why a backend does not connect a stream, as the status of its answer. */
+/** The reasons why a backend cannot connect a stream, with their response status codes. */
 enum TunnelConnectError {
     NOT_ANNOUNCED("403"),
     REFUSED("502"),
@@ -18,7 +18,10 @@ enum TunnelConnectError {
         this.status = status;
     }
 
-    /** The failure that a socket would have had. The text of the status is not used, because it comes from another host. */
+    /**
+     * Converts the status with which a backend refused a stream to the exception that a direct connection would have
+     * produced. The status text is not put in the message, because it is untrusted input from another host.
+     */
     static ConnectException failureOf(@Nullable CharSequence status) {
         if (status != null && SILENT.status.contentEquals(status)) {
             return new ConnectTimeoutException("no response from the application behind the tunnel");

@@ -22,39 +22,61 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One connection of a tunnel, as far as both sides do the same: data, windows, resets and pings. Used on the thread of the tunnels. */
+/**
+ * The base class for both sides of a tunnel connection. It handles data, flow control, resets and pings. A connection
+ * without streams can "rest", which means that its timer stops and it sends no pings. Confined to the tunnel thread.
+ */
 abstract class TunnelConnection {
-    /** Connections to endpoints in one connection of a tunnel. */
+    /** Maximum number of streams per tunnel connection. */
     static final int MAX_STREAMS = 2_048;
 
     /**
-     * The setting in which a backend says which of its connections this is, by any number, so that a new one replaces the right one.
-     * From the range for experiments (RFC 7540, 11.3).
+     * The HTTP/2 setting with which a backend numbers its parallel tunnel connections. A new connection replaces the
+     * old connection that has the same number. The setting ID is from the experimental range (RFC 7540, 11.3).
      */
     static final char SLOT_SETTING = 0xf5c0;
 
     /** The setting by which a backend says that it needs no pings while a connection has no streams. */
     static final char RESTS_SETTING = 0xf5c8;
 
-    /** Connections of one tunnel. With several, a lost packet or a large download delays only a part of the requests. */
+    /**
+     * Number of connections per tunnel. With several connections, a lost packet or large download delays only some of
+     * the requests.
+     */
     static final int SLOTS = 3;
 
-    /** Silence is counted in ticks, not by the clock, so that a pause of this process is not blamed on the other side. */
+    /**
+     * Interval of the connection's timer. The peer's silence is measured by counting timer ticks rather than by the
+     * clock, so that a pause of this process is not blamed on the peer.
+     */
     static final long TICK_MILLIS = 500;
 
-    /** The load balancer sends a ping every second while there are streams. After this silence, another connection is tried. */
+    /**
+     * Number of timer ticks without input after which this connection is suspected to be broken, and another connection
+     * is tried. A working connection is not silent for this long, because the load balancer pings every second while
+     * there are streams.
+     */
     private static final int DOUBTFUL_TICKS = 5;
 
-    /** After this silence a side sends a ping in any case, because the other one may rest. */
+    /**
+     * Number of timer ticks without input after which this side sends a ping, to tell an idle peer from a broken
+     * connection.
+     */
     private static final int QUIET_TICKS = DOUBTFUL_TICKS - 2;
 
-    /** After this silence, the connection and what it carries is given up. */
+    /** Number of timer ticks without input after which the connection and its streams are closed. */
     private static final int DEAD_TICKS = 30;
 
-    /** The same if the other side talks, but does not read. Longer, since a ping may wait behind much data on a slow line. */
+    /**
+     * Number of timer ticks that a ping may remain unsent before the connection is closed. This detects a peer that
+     * sends but does not read. The limit is high because a ping may be queued behind a lot of data on a slow link.
+     */
     static final int UNREAD_TICKS = 240;
 
-    /** Far more than the windows of all streams together, so that stalled streams never hold up the others. */
+    /**
+     * The connection window, which far exceeds the sum of all stream windows so that stalled streams never block other
+     * streams.
+     */
     static final int CONNECTION_WINDOW_BYTES = 1 << 30;
 
     private static final Logger log = LoggerFactory.getLogger(TunnelConnection.class);
@@ -70,7 +92,7 @@ abstract class TunnelConnection {
     private long roundTripNanos = Long.MAX_VALUE;
     private long recentBytes;
 
-    /** Since the window of the connection was last renewed. */
+    /** Bytes received since the last connection window update. */
     private int receivedBytes;
 
     private int ticks;
@@ -85,11 +107,11 @@ abstract class TunnelConnection {
     private boolean goingAway;
 
     /**
-     * Adds its handler to an active channel, and sends the first frames.
+     * Adds a handler to an active channel and sends the initial frames.
      *
      * @param backend whether this side is the backend
-     * @param own settings besides those that both sides send
-     * @param pingTicks between two pings of this side
+     * @param own settings to send in addition to the common settings
+     * @param pingTicks the number of ticks between this side's pings
      */
     TunnelConnection(Channel channel, boolean backend, Http2Settings own, int pingTicks, StreamWindow.Budget budget) {
         this.channel = channel;
@@ -99,7 +121,7 @@ abstract class TunnelConnection {
         EventLoops.limitBuffers(channel);
         SslHandler tls = channel.pipeline().get(SslHandler.class);
         if (tls != null) {
-            // The writer has gathered the frames already.
+            // Turn off the TLS handler's merging of small writes, because TunnelWriter already merges frames.
             tls.setWrapDataSize(0);
         }
         this.writer = new TunnelWriter(channel);
@@ -117,29 +139,37 @@ abstract class TunnelConnection {
         ping();
     }
 
-    /** The other side has sent settings. */
+    /** Called when the peer sends SETTINGS. */
     abstract void settings(Http2Settings theirs);
 
-    /** The other side has sent a ping, which is answered already. */
+    /** Called after the peer's ping has been acknowledged. */
     void pinged() {}
 
-    /** The other side has sent the head of a request or of a response. */
+    /** Called when the peer sends a request or response head. */
     abstract void head(int streamId, Http2Headers head);
 
-    /** The other side stops soon. */
+    /** Called when the peer announces that it will shut down. */
     abstract void goneAway();
 
-    /** Whether nothing has arrived for so long that the connection may be broken. Any thread. */
+    /**
+     * Returns whether the peer has been silent for so long that the connection may be broken. May be called from any
+     * thread.
+     */
     final boolean isDoubtful() {
         return doubtful;
     }
 
-    /** Shortest time for a ping; 0 before the first one. The shortest, since the others include queues that a wider window only fills. */
+    /**
+     * Returns the shortest measured ping time, or 0 if there is none yet.
+     *
+     * <p>Flow-control windows are sized from this value. An average would include time spent in queues, which would
+     * enlarge the windows and make the queues longer still.
+     */
     final long roundTripNanos() {
         return roundTripNanos == Long.MAX_VALUE ? 0 : roundTripNanos;
     }
 
-    /** About the bytes of the last second, in both directions. */
+    /** Returns the approximate number of bytes sent and received in the last second. */
     final long recentBytes() {
         return recentBytes;
     }
@@ -162,11 +192,14 @@ abstract class TunnelConnection {
     }
 
     final void abort(WireStream stream) {
-        // An endpoint's last words are worth reading; those of a client that is gone are not.
+        // The error code tells the peer what to do with data that it has not delivered yet. CONNECT_ERROR means deliver
+        // it, because the endpoint's last bytes may be useful. CANCEL means discard it, because the client has gone.
         stream.reset(backend ? Http2Error.CONNECT_ERROR : Http2Error.CANCEL);
     }
 
-    /** Tells the other side that this one stops soon. Streams go on, also those that are on their way. */
+    /**
+     * Tells the peer that this side will shut down soon. Existing streams, including streams being opened, continue.
+     */
     final void goAway() {
         if (!goingAway) {
             goingAway = true;
@@ -180,7 +213,7 @@ abstract class TunnelConnection {
         LingeringClose.reset(channel);
     }
 
-    /** How long the connection may go without ticks and pings while it has no streams, ms; 0 if it may not. */
+    /** Returns how long a connection without streams may suspend its ticks and pings, or 0 if it may not. */
     abstract long restMillis();
 
     private Future<?> plan(long millis) {
@@ -199,7 +232,7 @@ abstract class TunnelConnection {
         }
     }
 
-    /** Ends a rest. */
+    /** Resumes ticking if the connection was idle. */
     final void wake() {
         if (resting && channel.isActive()) {
             resting = false;
@@ -208,7 +241,7 @@ abstract class TunnelConnection {
         }
     }
 
-    /** Something points to a fault of the network. A connection that rests has a second to answer a ping. */
+    /** Pings an idle connection because a network failure is suspected. The peer has one second to respond. */
     final void verify() {
         if (resting) {
             wake();
@@ -217,7 +250,7 @@ abstract class TunnelConnection {
         }
     }
 
-    /** Called every {@link #TICK_MILLIS}, except during a rest. */
+    /** Called every {@link #TICK_MILLIS}, except while the connection is idle. */
     void tick() {
         recentBytes = resting ? 0 : recentBytes / 2;
         ticks++;
@@ -235,13 +268,16 @@ abstract class TunnelConnection {
         }
     }
 
-    /** Also keeps a NAT from forgetting the connection. */
+    /** Sends a ping, which also keeps NAT mappings alive. */
     private void ping() {
         pingedAtTicks = ticks;
         writer.ping(System.nanoTime());
     }
 
-    /** Frames of a stream that was reset are still on their way. They get no answer, which a side that does not read could pile up. */
+    /**
+     * Handles received data. Late frames for a stream that was reset are ignored instead of being answered with an
+     * error, because those answers could pile up if the peer does not read.
+     */
     private void data(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception {
         receivedBytes += length;
         if (receivedBytes >= CONNECTION_WINDOW_BYTES / 2) {
@@ -263,7 +299,7 @@ abstract class TunnelConnection {
                 withNewBytes.add(owner);
             }
         } catch (OutOfMemoryError e) {
-            // Only this stream fails, not all that share its connection.
+            // Fail only this stream rather than the whole connection.
             owner.ended(new TunnelException("not enough memory to buffer its data"), true);
             abort(stream);
             return;
@@ -383,7 +419,7 @@ abstract class TunnelConnection {
             List.copyOf(streams.values()).forEach(WireStream::close);
         }
 
-        /** After any fault, a new connection is quickest. */
+        /** Closes the connection on any error, because reconnecting is the fastest recovery. */
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             log.debug("the tunnel with {} failed: {}", channel.remoteAddress(), cause.toString());

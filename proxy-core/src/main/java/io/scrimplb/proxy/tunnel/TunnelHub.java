@@ -24,29 +24,33 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tunnels that end at a load balancer. The caller says which backend has which {@link TunnelAddress}, and hands in the connections that
- * backends have made. A connection to an endpoint whose tunnel is down waits for it until its own deadline. The thread of the tunnels
- * starts with the first use. Thread-safe; only {@link #close} blocks.
+ * Manages the tunnels that terminate at a load balancer. The caller assigns each backend a {@link TunnelAddress} and
+ * passes in the connections that backends open. A connection attempt through a tunnel that is down waits for the tunnel
+ * until it times out. The tunnel thread starts on first use. Thread-safe; only {@link #close} blocks.
  */
 public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
-    /** Connections of backends that have no address yet, because their announcement is on its way. The oldest makes room. */
+    /**
+     * Maximum number of tunnel connections that may wait for their backend's announcement. Until the announcement
+     * arrives, the backend has no tunnel address. If the limit is exceeded, the oldest waiting connection is closed.
+     */
     static final int MAX_EARLY = 128;
 
     /**
-     * A byte that a stream has not read counts as so many. More is taken than anybody counts: by bytes between the threads, and by the
-     * room in buffers that grow to take short pieces. If memory runs out, a tunnel fails with all its streams.
+     * Each unread byte in a tunnel stream counts as this many bytes in the memory budget. The factor allows for spare
+     * buffer capacity and for data in transit between threads. It is generous, because running out of memory would
+     * break the whole tunnel.
      */
     static final int UNREAD_WEIGHT = 3;
 
     private static final Duration EARLY = Duration.ofSeconds(5);
 
-    /** Between two looks for tunnels that belong to nobody. */
+    /** Interval at which unused tunnels are removed. */
     private static final long SWEEP_SECONDS = 30;
 
     /**
-     * The addresses of a tunnel's connection, as the load balancer sees them.
+     * The addresses of a tunnel connection, as seen by the load balancer.
      *
-     * @param remote that of the backend, or of a NAT
+     * @param remote the address of the backend or its NAT gateway
      */
     public record Ends(InetAddress remote, InetAddress local) {}
 
@@ -54,7 +58,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     private final ByteAllowance datagrams = new ByteAllowance(DatagramFrames.ALL_WAITING_BYTES);
     private final Map<InetAddress, HubTunnel> tunnels = new ConcurrentHashMap<>();
 
-    // For the thread of the tunnels.
+    // These fields are confined to the tunnel thread.
     private final Map<String, InetAddress> addresses = new HashMap<>();
     private final Map<Channel, String> early = new LinkedHashMap<>();
     private StreamWindow.@Nullable Budget budget;
@@ -75,10 +79,10 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /**
-     * Gives a backend an address. If another one had it, the tunnel of that one only finishes its streams. It may be the process
-     * that this backend replaces.
+     * Assigns a tunnel address to a backend. If another backend had this address, such as a process that is being
+     * replaced, its connections finish their streams but get no new ones.
      *
-     * @param backend as in {@link #accept}
+     * @param backend the backend's identity, as in {@link #accept}
      */
     public void bind(String backend, InetAddress address) {
         run(() -> {
@@ -98,7 +102,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         });
     }
 
-    /** Takes the address from a backend, and closes its tunnel. */
+    /** Removes a backend's address and closes its tunnel. */
     public void unbind(String backend) {
         run(() -> forget(backend));
     }
@@ -111,10 +115,10 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /**
-     * Takes a connection that a backend has made. Nothing is read from it before the backend has an address.
+     * Takes over a connection opened by a backend. It is not read until the backend has an address.
      *
-     * @param backend who it is, as the caller has verified
-     * @param channel of the JDK's transport (NIO), registered with no event loop, and not reading. Its handlers do nothing but encrypt
+     * @param backend the backend's identity, which the caller has verified
+     * @param channel an unregistered NIO channel that is not reading and has only TLS handlers
      */
     public void accept(String backend, Channel channel) {
         boolean taken = run(() -> loop().register(channel).addListener(done -> {
@@ -195,7 +199,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         return ready(host) > 0;
     }
 
-    /** Number of connections to a host that take new streams. */
+    /** Returns how many of the host's tunnel connections accept new streams. */
     int ready(InetAddress host) {
         HubTunnel tunnel = tunnels.get(TunnelAddress.backendOf(host));
         return tunnel == null ? 0 : tunnel.ready();
@@ -213,7 +217,10 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         return (int) tunnels.values().stream().filter(one -> one.ready() > 0).count();
     }
 
-    /** Tells the backends that this load balancer stops, so that they connect to its successor. The tunnels work until {@link #close}. */
+    /**
+     * Tells the backends that this load balancer is stopping, so that they connect to its successor. The tunnels keep
+     * working until {@link #close} is called.
+     */
     public void goAway() {
         if (thread != null) {
             run(() -> {
@@ -223,7 +230,10 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         }
     }
 
-    /** The thread of the tunnels, for checks whether it still responds. Until there is one, the caller runs the tasks. */
+    /**
+     * Returns an executor on the tunnel thread, for liveness checks. If that thread has not started, tasks run on the
+     * caller's thread.
+     */
     public Executor thread() {
         return task -> {
             if (thread == null || !run(task)) {
@@ -242,7 +252,10 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         }
     }
 
-    /** A stream of a closed hub never begins, and fails at its deadline. */
+    /**
+     * Returns the tunnel thread, or {@code ifClosed} if the hub is closed. A stream created on a closed hub never opens
+     * and eventually times out.
+     */
     private EventLoop loopOr(EventLoop ifClosed) {
         try {
             return loop();

@@ -14,23 +14,25 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.util.function.IntConsumer;
 
 /**
- * Reads the frames of a connection. Data is passed on as it arrives, so no frame of data is gathered or copied. Netty decodes all other
- * frames. Tunnels use no padding, no push and no heads in several frames. Used on the thread of the tunnels.
+ * Reads the frames of a tunnel connection. DATA payloads are passed on as they arrive, without being assembled or
+ * copied, and Netty decodes all other frames. Tunnels do not use padding, push or CONTINUATION frames. Confined to the
+ * tunnel thread.
  */
 final class TunnelReader {
-    /** The heads in a tunnel have one or two short fields. No other frame but data is longer. */
+    /** Maximum size of a frame other than DATA. Tunnel heads have only a few short fields. */
     static final int MAX_CONTROL_BYTES = 1024;
 
-    /** Frames of data in a row that say nothing. */
+    /** Maximum number of consecutive empty DATA frames. */
     static final int MAX_EMPTY_FRAMES = 2;
 
     private static final int HEAD_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;
 
-    /** Gets the data. */
+    /** Receives DATA payloads. */
     interface Receiver {
         /**
-         * @param bytes valid only during the call. The receiver may take {@code length} of them, from the reader index on
-         * @param ends whether these are the last of their stream
+         * @param bytes a buffer that is valid only during the call, from which the receiver may read {@code length}
+         *     bytes
+         * @param ends whether these bytes end the stream
          */
         void data(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception;
     }
@@ -41,11 +43,11 @@ final class TunnelReader {
     private final Receiver receiver;
     private final IntConsumer marked;
 
-    /** What has arrived of the present frame, except for data. */
+    /** The part of the current frame received so far, excluding any DATA payload. */
     private final ByteBuf frame =
             Unpooled.wrappedBuffer(new byte[HEAD_BYTES + MAX_CONTROL_BYTES]).clear();
 
-    /** What is yet to come of the preface. */
+    /** The part of the connection preface that has not been received yet. */
     private final ByteBuf preface;
 
     private int missingBytes;
@@ -53,8 +55,9 @@ final class TunnelReader {
     private boolean stopped;
 
     /**
-     * @param backend whether this side is the backend, which gets the preface
-     * @param marked gets the stream id of a frame with the {@link TunnelWriter#REUSE_MARK}, before the receiver gets its data
+     * @param backend whether this side is the backend, which receives the preface
+     * @param marked called with the stream ID of a frame that has the {@link TunnelWriter#REUSE_MARK}, before its data
+     *     is delivered
      */
     TunnelReader(boolean backend, Http2FrameListener listener, Receiver receiver, IntConsumer marked) {
         this.marked = marked;
@@ -68,7 +71,7 @@ final class TunnelReader {
         stopped = true;
     }
 
-    /** Reads all bytes. After an exception, the connection is useless. */
+    /** Consumes all input. After an exception, the connection must be closed. */
     void read(ChannelHandlerContext ctx, ByteBuf in) throws Http2Exception {
         while (preface.isReadable() && in.isReadable()) {
             require(preface.readByte() == in.readByte(), "an invalid preface");
@@ -129,7 +132,7 @@ final class TunnelReader {
         return (frame.getByte(4) & flag) != 0;
     }
 
-    /** @param fault what the other side has sent otherwise */
+    /** @param fault describes the invalid input, for the error message */
     static void require(boolean valid, String fault) throws Http2Exception {
         if (!valid) {
             throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "it has sent %s", fault);

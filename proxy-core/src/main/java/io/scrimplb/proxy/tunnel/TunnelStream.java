@@ -8,12 +8,12 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The half of a stream that lives on the thread of the tunnels. {@link StreamChannel} is the other one. */
+/** The part of a stream that runs on the tunnel thread. {@link StreamChannel} is its counterpart on the event loop. */
 final class TunnelStream {
     private final StreamChannel channel;
     private final EventLoop tunnels;
 
-    /** Null until the stream has its place in a connection. */
+    /** Null until the stream has been assigned to a connection. */
     private volatile @Nullable WireStream wire;
 
     private @Nullable ByteQueue arrived;
@@ -28,15 +28,18 @@ final class TunnelStream {
     private boolean closed;
     private boolean released;
 
-    /** @param tunnels the thread of the tunnels */
+    /** @param tunnels the tunnel thread */
     TunnelStream(StreamChannel channel, EventLoop tunnels) {
         this.channel = channel;
         this.tunnels = tunnels;
     }
 
-    // ---- what the channel asks for, on its own thread
+    // ---- Called by the channel, on its event loop
 
-    /** Whether it got a working connection without waiting for one, so that the endpoint had all the time to answer. */
+    /**
+     * Returns whether the stream got a working tunnel connection without waiting. Only then can a connect timeout be
+     * blamed on the endpoint.
+     */
     boolean hasBegunAtOnce() {
         WireStream at = wire;
         return at != null && !waited && !at.connection.isDoubtful();
@@ -51,7 +54,7 @@ final class TunnelStream {
         }
     }
 
-    /** The channel's handlers have taken so many bytes. */
+    /** Reports that the channel's handlers have consumed the given number of bytes. */
     void read(int bytes) {
         ask(() -> {
             WireStream at = wire;
@@ -84,12 +87,12 @@ final class TunnelStream {
         });
     }
 
-    /** @param resets whether the other side should see a failure */
+    /** @param resets whether the peer should see the close as a failure */
     void close(boolean resets) {
         ask(() -> channelClosed(resets));
     }
 
-    // ---- the same on the thread of the tunnels
+    // ---- Channel operations, as executed on the tunnel thread
 
     private void send(List<ByteBuf> buffers) {
         WireStream at = wire;
@@ -111,21 +114,25 @@ final class TunnelStream {
         }
         at.window.close();
         if (at.hasUnsentBytes()) {
-            // The last words of a side that resets, such as the answer to an upload that it refuses, go first.
+            // Flush pending data before the reset. It may be important, such as the response that rejects an upload.
             at.connection.writer.flush();
         }
         if (resets || at.hasUnsentBytes()) {
             at.connection.abort(at);
         } else {
             at.endOutput();
-            // Nobody reads here any more (RFC 9113, 8.1).
+            // Tell the peer to stop sending, because this side no longer reads the stream (RFC 9113, 8.1).
             at.reset(Http2Error.NO_ERROR);
         }
     }
 
-    // ---- what the connection reports
+    // ---- Events from the tunnel connection
 
-    /** It has to wait for a connection. @param givenUp runs if the channel closes first */
+    /**
+     * Records that this stream has to wait for a tunnel connection.
+     *
+     * @param givenUp runs if the channel closes while the stream is still waiting
+     */
     void waits(Runnable givenUp) {
         waited = true;
         abandoned = givenUp;
@@ -140,12 +147,12 @@ final class TunnelStream {
         stream.owner = this;
     }
 
-    /** So many buffers were sent, or will never be. */
+    /** Notifies the channel that the given number of buffers have been sent or discarded. */
     void sent(int buffers) {
         tell(() -> channel.written(buffers));
     }
 
-    /** At a load balancer, what the backend was asked to connect it to. */
+    /** Returns the target to which the backend was asked to connect this stream. Only used on a load balancer. */
     TunnelTarget target() {
         return target;
     }
@@ -154,7 +161,7 @@ final class TunnelStream {
         target = asked;
     }
 
-    /** At a load balancer, the number of the UDP flow that it carries. */
+    /** Returns the number of the UDP flow that this stream carries. Only used on a load balancer. */
     long flow() {
         return flow;
     }
@@ -163,12 +170,18 @@ final class TunnelStream {
         flow = number;
     }
 
-    /** Whether its channel still waits for the backend to connect it. Nothing has been sent on it then. */
+    /**
+     * Returns whether the channel is still waiting for the backend to connect to the endpoint. If so, no data has been
+     * sent yet.
+     */
     boolean isConnecting() {
         return !connected && !closed && !released;
     }
 
-    /** Gives up its place, to wait for another one. Only while it {@link #isConnecting}. */
+    /**
+     * Detaches this stream from its HTTP/2 stream, so that it can wait for a new one. Only allowed while {@link
+     * #isConnecting} is true.
+     */
     void leave() {
         WireStream at = wire;
         if (at != null) {
@@ -181,13 +194,15 @@ final class TunnelStream {
         return connected;
     }
 
-    /** The endpoint has accepted the connection. */
+    /** Called when the endpoint has accepted the connection. */
     void connected() {
         connected = true;
         tell(channel::connected);
     }
 
-    /** Keeps a copy until {@link #passOn}. Returns whether nothing else waits for that. */
+    /**
+     * Buffers a copy of received bytes until {@link #passOn} is called. Returns true if the buffer was empty before.
+     */
     boolean received(ByteBuf bytes, int length) {
         ByteQueue waiting = arrived;
         boolean first = waiting == null;
@@ -199,7 +214,10 @@ final class TunnelStream {
         return first;
     }
 
-    /** Gives the channel what has arrived. Once for each read of the tunnel, because it wakes another thread. */
+    /**
+     * Delivers the buffered bytes to the channel. Called only once per read from the tunnel, because it wakes up
+     * another thread.
+     */
     void passOn() {
         ByteQueue bytes = arrived;
         arrived = null;
@@ -208,7 +226,7 @@ final class TunnelStream {
         }
     }
 
-    /** The bytes that arrive next have the {@link TunnelWriter#REUSE_MARK}. */
+    /** Notifies the channel that the next bytes arrived in a frame with the {@link TunnelWriter#REUSE_MARK}. */
     void marked() {
         passOn();
         tell(channel::marked);
@@ -227,10 +245,10 @@ final class TunnelStream {
     }
 
     /**
-     * The stream is over. Only the first call counts.
+     * Called when the stream has ended. Only the first call has an effect.
      *
-     * @param cause what the channel reports, unless all input has arrived
-     * @param aborted whether the channel should report it at once, and drop what it has not read
+     * @param cause the error that the channel reports, unless all input has arrived
+     * @param aborted whether the channel should report the error immediately and discard unread data
      */
     void ended(IOException cause, boolean aborted) {
         if (!closed) {
@@ -249,7 +267,10 @@ final class TunnelStream {
         return Handover.run(channel.eventLoop(), tunnels, task);
     }
 
-    /** Always later, because the handlers of the channel may do anything. */
+    /**
+     * Schedules a task on the channel's event loop. The task never runs inline, because the channel's handlers can have
+     * arbitrary side effects.
+     */
     private boolean tell(Runnable task) {
         return Handover.run(tunnels, channel.eventLoop(), task);
     }

@@ -7,17 +7,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a load balancer asks a tunnel for. It cannot name an address: only the backend knows where a number leads.
+ * The destination that a load balancer requests through a tunnel. The load balancer cannot specify an IP address. It
+ * sends a host number, which only the backend can resolve.
  *
- * @param host as {@link TunnelAddress#hostOf}; 0 for the backend itself
- * @param udp whether it is a UDP port. The TCP port with the same number is another target
+ * @param host the host number from {@link TunnelAddress#hostOf}, or 0 for the backend itself
+ * @param udp whether the port is a UDP port. TCP and UDP ports with the same number are different targets
  */
 public record TunnelTarget(long host, int port, boolean udp) {
     private static final String TCP_METHOD = "CONNECT";
     private static final String OWN_HOST = "localhost";
     private static final Pattern AUTHORITY = Pattern.compile("(" + OWN_HOST + "|[0-9a-f]{1,12}):([0-9]{1,5})");
 
-    /** A TCP port. */
+    /** Creates a target for a TCP port. */
     public TunnelTarget(long host, int port) {
         this(host, port, false);
     }
@@ -40,7 +41,7 @@ public record TunnelTarget(long host, int port, boolean udp) {
         return udp ? DatagramFrames.METHOD : TCP_METHOD;
     }
 
-    /** As the request CONNECT has it. */
+    /** Returns the {@code :authority} value for the CONNECT request. */
     String authority() {
         return (host == 0 ? OWN_HOST : Long.toHexString(host)) + ":" + port;
     }

@@ -23,17 +23,25 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the frames of a connection. All that is due leaves in one buffer, so it costs one encryption and one system call. Streams take
- * turns, and their bytes stay with them until the socket has room. Used on the thread of the tunnels.
+ * Writes the frames of a tunnel connection. Pending frames are combined into one buffer, so that they need only one
+ * encryption call and one system call. Streams are served round-robin, and each stream buffers its own data until the
+ * socket is writable. Confined to the tunnel thread.
  */
 final class TunnelWriter {
-    /** The longest frame of data that this side accepts. */
+    /** The maximum size of a DATA frame that this side accepts. */
     static final int MAX_FRAME_BYTES = 64 * 1024;
 
-    /** Frames without data that may wait for a side that does not read. Enough to open, widen and reset all streams at once. */
+    /**
+     * The maximum total size of control frames queued for a peer that is not reading. It is enough to send HEADERS,
+     * WINDOW_UPDATE and RST_STREAM for all streams at once.
+     */
     static final int MAX_WAITING_CONTROL_BYTES = 128 * TunnelConnection.MAX_STREAMS;
 
-    /** The flag of the first DATA frame after a stream was reused; see the package description. HTTP/2 does not use this bit. */
+    /**
+     * A flag on the first DATA frame that each side sends after a stream has been reused for another request. It lets
+     * the load balancer distinguish the new response from leftover bytes; see the package description. HTTP/2 does not
+     * use this bit.
+     */
     static final short REUSE_MARK = 0x40;
 
     private static final int HEAD_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;
@@ -46,18 +54,21 @@ final class TunnelWriter {
         flush();
     };
 
-    /** Bytes of one stream before the next one has its turn. */
+    /** The number of bytes that a stream may send before the next stream gets its turn. */
     private final int turnBytes;
 
-    /** The frames without data that wait, in the heap. They leave before any data. */
+    /** A heap buffer with the queued control frames. They are sent before any stream data. */
     private @Nullable ByteBuf control;
 
-    /** The write with the last ping; null while that ping is still in {@link #control}. */
+    /**
+     * The future of the write that contained the last ping, or null while that ping is still queued in {@link
+     * #control}.
+     */
     private @Nullable ChannelFuture pingWrite;
 
     private boolean flushScheduled;
 
-    // What the other side allows.
+    // Limits set by the peer.
     private long connectionWindow = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
     private int firstWindow = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
     private int frameBytes = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
@@ -76,7 +87,7 @@ final class TunnelWriter {
         Http2Frames.settings(control(), own);
     }
 
-    /** Follows the settings of the other side, and confirms them. */
+    /** Applies the peer's settings and acknowledges them. */
     void accept(Http2Settings theirs) {
         firstWindow = Objects.requireNonNullElse(theirs.initialWindowSize(), firstWindow);
         frameBytes = Objects.requireNonNullElse(theirs.maxFrameSize(), frameBytes);
@@ -91,7 +102,7 @@ final class TunnelWriter {
         }
     }
 
-    /** Only after all bytes of the stream have had their turn. */
+    /** Queues END_STREAM for a stream. Must only be called after all of the stream's data has been written. */
     void end(int streamId) {
         Http2Frames.begin(control(), 0, Http2FrameTypes.DATA, Http2Flags.END_STREAM, streamId);
     }
@@ -100,7 +111,7 @@ final class TunnelWriter {
         Http2Frames.reset(control(), streamId, code.code());
     }
 
-    /** @param streamId 0 for the connection */
+    /** @param streamId the stream, or 0 for the connection-level window */
     void windowUpdate(int streamId, int bytes) {
         Http2Frames.windowUpdate(control(), streamId, bytes);
     }
@@ -110,12 +121,15 @@ final class TunnelWriter {
         pingWrite = null;
     }
 
-    /** Whether the socket has not taken the last ping yet. */
+    /** Returns whether the last ping has yet to be written to the socket. */
     boolean pingWaits() {
         return pingWrite == null || !pingWrite.isDone();
     }
 
-    /** Whether the socket has taken all frames. A stream counts as closed before that. */
+    /**
+     * Returns whether all frames have been written to the socket. This can be false even after all streams have closed,
+     * because their last frames may still be queued.
+     */
     boolean isDrained() {
         return control == null && LingeringClose.pendingBytes(channel) == 0;
     }
@@ -136,13 +150,13 @@ final class TunnelWriter {
         return control;
     }
 
-    /** The other side allows so many more bytes in the connection. */
+    /** Increases the connection's send window after a WINDOW_UPDATE from the peer. */
     void widen(int bytes) {
         connectionWindow += bytes;
         flushSoon();
     }
 
-    /** Gives a stream a turn, if it can use one. */
+    /** Queues a stream for sending if it has data and its flow-control window is open. */
     void schedule(WireStream stream) {
         if (!stream.scheduled && stream.sendable(firstWindow) > 0) {
             stream.scheduled = true;
@@ -151,7 +165,10 @@ final class TunnelWriter {
         }
     }
 
-    /** After the tasks that wait now, so that the frames of many streams leave together. */
+    /**
+     * Schedules a flush after the tasks already queued on the event loop, so that the frames of many streams are sent
+     * together.
+     */
     void flushSoon() {
         if (!flushScheduled) {
             flushScheduled = true;
@@ -159,7 +176,7 @@ final class TunnelWriter {
         }
     }
 
-    /** Sends as much as the channel takes. */
+    /** Writes pending frames for as long as the channel is writable. */
     void flush() {
         try {
             while (channel.isWritable() && (control != null || (!turns.isEmpty() && connectionWindow > 0))) {
@@ -179,7 +196,10 @@ final class TunnelWriter {
         }
     }
 
-    /** Counts first, so that the buffer has just the size that it needs. */
+    /**
+     * Collects pending frames into one buffer. Their size is computed first, so that the buffer is no larger than
+     * necessary.
+     */
     private ByteBuf gather() {
         long room = channel.bytesBeforeUnwritable();
         long window = connectionWindow;

@@ -8,7 +8,10 @@ import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A stream as HTTP/2 sees it: its two windows, its two ends, and the bytes that wait for their turn. Used on the thread of the tunnels. */
+/**
+ * The HTTP/2 state of a tunnel stream: its send and receive windows, whether each direction has ended, and the data
+ * queued for sending. Confined to the tunnel thread.
+ */
 final class WireStream {
     final int id;
     final TunnelConnection connection;
@@ -18,28 +21,34 @@ final class WireStream {
     @Nullable
     TunnelStream owner;
 
-    /** Whether it has a place among the turns of the {@link TunnelWriter}. */
+    /** Whether this stream is in the round-robin queue of the {@link TunnelWriter}. */
     boolean scheduled;
 
-    /** Whether the next frame of data gets the {@link TunnelWriter#REUSE_MARK}. */
+    /** Whether to set the {@link TunnelWriter#REUSE_MARK} on the next DATA frame. */
     boolean marksNextFrame;
 
-    /** Whether this side has asked for a mark since the last one arrived. A load balancer ignores other marks. */
+    /**
+     * Whether this side has flagged the stream as reused for another request, and is waiting for the peer to send the
+     * flag back. A load balancer ignores the flag at any other time.
+     */
     boolean expectsMark;
 
     private final ArrayDeque<ByteBuf> unsent = new ArrayDeque<>(2);
     private long unsentBytes;
 
-    /** Buffers that are sent, which the owner does not know yet. */
+    /** The number of sent buffers that have not yet been reported to the owner. */
     private int sentBuffers;
 
-    /** What the other side has allowed beyond the first window, less what was sent. */
+    /**
+     * The sum of the peer's window updates minus the bytes sent. Adding the initial window size gives the current send
+     * window.
+     */
     private long credit;
 
-    /** What the other side may still send. */
+    /** The number of bytes that the peer may still send. */
     private int allowedBytes = StreamWindow.FIRST_BYTES;
 
-    /** Bytes that were read, which the other side does not know yet. */
+    /** The number of consumed bytes that have not yet been reported to the peer in a WINDOW_UPDATE. */
     private int readBytes;
 
     private boolean outputEnds;
@@ -53,7 +62,10 @@ final class WireStream {
         this.window = window;
     }
 
-    /** Takes ownership of the buffers. An empty one only asks when the others are sent. */
+    /**
+     * Queues buffers for sending and takes ownership of them. An empty buffer can be used to find out when the
+     * preceding buffers have been sent.
+     */
     void send(List<ByteBuf> buffers) {
         for (ByteBuf buffer : buffers) {
             unsentBytes += outputEnds ? 0 : buffer.readableBytes();
@@ -62,7 +74,7 @@ final class WireStream {
         proceed();
     }
 
-    /** Ends the output behind the bytes that wait. */
+    /** Ends the output once the queued data has been sent. */
     void endOutput() {
         outputEnds = true;
         proceed();
@@ -72,18 +84,18 @@ final class WireStream {
         return unsentBytes > 0;
     }
 
-    /** The other side allows so many more bytes. */
+    /** Increases the send window after a WINDOW_UPDATE from the peer. */
     void widen(int bytes) {
         credit += bytes;
         proceed();
     }
 
-    /** Number of bytes that wait and fit the window. */
+    /** Returns the number of queued bytes that fit in the send window. */
     long sendable(int firstWindow) {
         return Math.max(0, Math.min(unsentBytes, firstWindow + credit));
     }
 
-    /** Moves bytes that are {@link #sendable} into a frame. Call {@link #proceed} after the last one of a turn. */
+    /** Moves {@link #sendable} bytes into a frame. Call {@link #proceed} after the last frame of the stream's turn. */
     void moveTo(ByteBuf frame, int bytes) {
         credit -= bytes;
         unsentBytes -= bytes;
@@ -103,7 +115,10 @@ final class WireStream {
         }
     }
 
-    /** Reports what is sent, and asks for a turn or ends the output. */
+    /**
+     * Reports sent buffers to the owner. Then schedules the remaining data or, if there is none, sends a pending
+     * END_STREAM.
+     */
     void proceed() {
         dropSent();
         if (sentBuffers > 0 && owner != null) {
@@ -119,7 +134,7 @@ final class WireStream {
         }
     }
 
-    /** Checks that the other side may send so many bytes. */
+    /** Deducts received bytes from the receive window, and throws if the peer was not allowed to send them. */
     void receives(int bytes) throws Http2Exception {
         allowedBytes -= bytes;
         TunnelReader.require(allowedBytes >= 0 && !inputEnded, "more data than the stream's window allows");
@@ -130,7 +145,10 @@ final class WireStream {
         closeIfEnded();
     }
 
-    /** So many bytes have left the memory. The other side learns it when they are half a window, or when the window grows. */
+    /**
+     * Records that received bytes have been consumed. A WINDOW_UPDATE is sent once half of the window has been
+     * consumed, or when the window grows.
+     */
     void read(int bytes) {
         if (closed) {
             return;
@@ -144,7 +162,7 @@ final class WireStream {
         }
     }
 
-    /** Does nothing if the stream is closed. */
+    /** Sends RST_STREAM and closes the stream, unless it is already closed. */
     void reset(Http2Error code) {
         if (!closed) {
             connection.writer.reset(id, code);
@@ -158,7 +176,7 @@ final class WireStream {
         }
     }
 
-    /** Sends nothing, and drops what waits. */
+    /** Closes the stream without notifying the peer, and discards queued data. */
     void close() {
         closed = true;
         unsentBytes = 0;

@@ -7,15 +7,18 @@ import io.scrimplb.proxy.transport.Footprint;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** The datagrams of a flow that wait for its endpoint. Not thread-safe. */
+/** Queues the datagrams of a flow until the link to its endpoint is open. Not thread-safe. */
 final class Backlog {
-    /** Some seconds of a call. */
+    /** Enough for a few seconds of a voice call. */
     static final int MAX_DATAGRAMS = 256;
 
-    /** One datagram of this size belongs to the {@link Footprint#FLOW}, so that a flood cannot take its room. */
+    /**
+     * The first datagram in a flow's queue is always accepted if it is at most this large, even if a flood has used up
+     * the port's queue memory. {@link Footprint#FLOW} already includes this space.
+     */
     static final int FREE_BYTES = 1_500;
 
-    /** For the header of an array, and its place in the queue. */
+    /** The per-datagram cost of the array header and the queue slot. */
     private static final int OVERHEAD_BYTES = 32;
 
     private final ArrayDeque<byte[]> datagrams = new ArrayDeque<>(1);
@@ -26,7 +29,7 @@ final class Backlog {
         allowance = ofPort.part();
     }
 
-    /** Keeps a copy. Returns false if there is no room. */
+    /** Queues a copy of the datagram. Returns false if there is no room. */
     boolean add(ByteBuf datagram) {
         int bytes = datagram.readableBytes();
         int cost = datagrams.isEmpty() && bytes <= FREE_BYTES ? 0 : bytes + OVERHEAD_BYTES;
@@ -38,12 +41,14 @@ final class Backlog {
         return true;
     }
 
-    /** Takes back the last datagram that {@link #poll} has returned. */
+    /** Puts the datagram last returned by {@link #poll} back at the head of the queue. */
     void putBack(byte[] datagram) {
         datagrams.addFirst(datagram);
     }
 
-    /** The oldest datagram; null if there is none. That gives the room back. */
+    /**
+     * Removes and returns the oldest datagram. If the queue is empty, releases the reserved memory and returns null.
+     */
     byte @Nullable [] poll() {
         byte[] next = datagrams.poll();
         if (next == null) {

@@ -16,12 +16,21 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The datagrams between one client address and one local address, as the client sees them. Belongs to the event loop of the port. */
+/**
+ * The client side of a UDP flow, which consists of the datagrams between one client address and one local address.
+ * Confined to the port's event loop.
+ */
 final class Flow {
-    /** The default idle time, as in the connection tracking of Linux. A WireGuard client may lose three keepalives in a row. */
+    /**
+     * The default idle timeout, which matches Linux connection tracking. It allows a WireGuard client to lose three
+     * keepalives in a row.
+     */
     static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-    /** The same until the client goes on sending. Most such flows are one query of DNS. */
+    /**
+     * The default idle timeout while the client has sent only its first request. Most such flows are a single DNS
+     * query.
+     */
     static final long FIRST_IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     final FlowKey key;
@@ -33,7 +42,7 @@ final class Flow {
     private final long startNanos;
     private Upstream upstream;
 
-    /** Where answers go: to the client or, in a tree, to the parent. */
+    /** The address to which replies are sent: the client or, in a tree, the parent load balancer. */
     private InetSocketAddress peer;
 
     private DatagramChannel socket;
@@ -46,7 +55,12 @@ final class Flow {
     /** Whether the client has sent more than its first request. */
     private boolean lasting;
 
-    /** Why it has no endpoint. It drops datagrams until the next sweep, so that not each of them makes a flow and a record. */
+    /**
+     * Why the flow failed, or null if it has not.
+     *
+     * <p>A failed flow is kept until the next sweep, and drops its datagrams. If it were removed at once, each further
+     * datagram would create a new flow and a log record.
+     */
     private @Nullable ErrorCause failure;
 
     /** @param number see {@link Dialer#link} */
@@ -64,7 +78,7 @@ final class Flow {
         port.listener.counters().opened(loop);
     }
 
-    /** Takes a datagram of the client, which stays the caller's. */
+    /** Handles a datagram from the client. The caller retains ownership of the buffer. */
     void received(DatagramChannel at, InetSocketAddress from, ByteBuf datagram) {
         socket = at;
         peer = from;
@@ -84,7 +98,7 @@ final class Flow {
         }
     }
 
-    /** Sends a datagram of the endpoint to the client. */
+    /** Forwards a datagram from the endpoint to the client. */
     void answer(ByteBuf datagram) {
         usedNanos = port.loop.now();
         if (firstAnswerNanos < 0) {
@@ -105,12 +119,15 @@ final class Flow {
         try {
             return DatagramIo.send(socket, datagram, peer);
         } catch (IOException e) {
-            // A forged sender may have an address to which no route leads.
+            // Drop the reply. The client's address may be spoofed and impossible to route to.
             return false;
         }
     }
 
-    /** Takes the application as it is now. Returns false if the flow has failed, as it does if its client may no longer use the port. */
+    /**
+     * Switches to the upstream in the current snapshot. Returns false if the flow has failed, for example because its
+     * client is no longer allowed to use the port.
+     */
     boolean followRoutes() {
         Upstream now = port.upstream();
         if (failure == null && now != upstream) {
@@ -131,7 +148,7 @@ final class Flow {
         route.close(false);
     }
 
-    /** Returns false if the flow has to end. */
+    /** Performs the periodic checks. Returns false if the flow must be ended. */
     boolean sweep(long nowNanos) {
         Duration own = upstream.health().timeouts().tunnelIdle().orElse(null);
         long idleNanos = own != null ? own.toNanos() : lasting ? IDLE_NANOS : FIRST_IDLE_NANOS;
@@ -142,7 +159,7 @@ final class Flow {
         return true;
     }
 
-    /** Closes the link, and counts and logs the flow. */
+    /** Closes the link to the endpoint, updates the counters and writes the access log record. */
     void end(@Nullable ErrorCause given) {
         ErrorCause cause = failure != null ? failure : given;
         retries = Math.max(retries, route.retries());
@@ -182,7 +199,9 @@ final class Flow {
         }
     }
 
-    /** What another process needs to go on; null if it can as well begin anew. */
+    /**
+     * Returns the state that another process needs to continue this flow, or null if there is nothing worth preserving.
+     */
     @Nullable
     SavedFlow save() {
         SavedFlow.Route saved = route.save();

@@ -8,15 +8,18 @@ import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** How many flows the UDP ports of a proxy may have, so that memory and file descriptors stay for TCP. Thread-safe. */
+/**
+ * Limits the number of flows on all UDP ports of a proxy, so that enough memory and file descriptors remain for TCP.
+ * Thread-safe.
+ */
 public final class FlowBudget {
     /** Each flow takes a local UDP port. Linux has 28,232 by default, and other programs need some. */
     static final int MAX_FLOWS = 16_384;
 
-    /** Flows get this part of the heap's budget, and of the file descriptors. */
+    /** Flows may use {@code 1/PART} of the heap budget and of the file descriptors. */
     private static final int PART = 4;
 
-    /** Datagrams that wait for an endpoint get this part of the heap's budget. */
+    /** Datagrams queued for an endpoint may use {@code 1/WAITING_PART} of the heap budget. */
     private static final int WAITING_PART = 32;
 
     private final MemoryBudget memory;
@@ -31,10 +34,13 @@ public final class FlowBudget {
     }
 
     /**
-     * The flows that a port may have: four fifths of what the other ports leave. Flows take nothing of the last quarter of the budget, so they
-     * give way before the budget closes a connection.
+     * Returns the maximum number of flows for a port. A port may take four fifths of the capacity that the other ports
+     * leave free.
      *
-     * @param own those that it has
+     * <p>Flows never use the last quarter of the heap budget. When memory runs low, flows are therefore evicted before
+     * any connection is closed.
+     *
+     * @param own the port's current number of flows
      */
     int room(int own) {
         int all = flows.get();
@@ -48,7 +54,7 @@ public final class FlowBudget {
         flows.addAndGet(change);
     }
 
-    /** For the waiting datagrams of one port. */
+    /** Returns a memory allowance for the queued datagrams of one port. */
     ByteAllowance waiting() {
         return waiting.part();
     }

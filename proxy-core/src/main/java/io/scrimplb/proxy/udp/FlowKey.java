@@ -7,12 +7,15 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What tells flows apart.
+ * Identifies a UDP flow.
  *
- * @param local the address that the client has sent to
+ * @param local the destination address of the client's datagrams
  */
 record FlowKey(InetSocketAddress client, InetSocketAddress local) {
-    /** Senders choose their addresses freely, and could give them all the same {@link InetSocketAddress#hashCode}. */
+    /**
+     * A random hash multiplier. An attacker could otherwise spoof source addresses that all have the same {@link
+     * InetSocketAddress#hashCode}.
+     */
     private static final long SECRET = ThreadLocalRandom.current().nextLong() | 1;
 
     @Override

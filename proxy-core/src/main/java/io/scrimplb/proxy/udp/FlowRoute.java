@@ -31,14 +31,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoint's side of a flow: chooses the endpoint, keeps the link to it, and leaves it when it is gone. Datagrams wait while there is no
- * link. Belongs to the event loop of the port.
+ * The endpoint side of a UDP flow. It selects an endpoint, maintains the link to it, and detaches when the endpoint
+ * goes away. Datagrams are queued while there is no link. Confined to the port's event loop.
  */
 final class FlowRoute implements DatagramLink.Events {
-    /** Time in which an endpoint answers or refuses the first datagram. So long a flow counts as a request, for which a deploy waits. */
+    /**
+     * The time within which an endpoint is expected to answer or refuse the first datagram. During this time the flow
+     * counts as an in-flight request, so a deploy waits for it.
+     */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A flow leaves an endpoint that drains or was removed when that has sent nothing for so long. */
+    /** A flow detaches from a draining or removed endpoint once that endpoint has been silent for this long. */
     static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Flow flow;
@@ -48,24 +51,32 @@ final class FlowRoute implements DatagramLink.Events {
     private final Backlog backlog;
     private final long number;
 
-    /** Null while there is none, and if only the process before this one knew it. */
+    /**
+     * The current endpoint. Null if there is none, or if it was known only to the process that handed over this flow.
+     */
     private @Nullable Endpoint endpoint;
 
-    /** That of the last endpoint. */
+    /** The address of the most recently used endpoint. */
     private @Nullable InetSocketAddress address;
 
     private @Nullable DatagramLink link;
 
-    /** The PROXY header that a child in a tree gets before each datagram; null for an application. */
+    /**
+     * The PROXY header to prepend to each datagram. It is set only if the endpoint is a child load balancer, and is
+     * null for an application endpoint.
+     */
     private byte @Nullable [] header;
 
-    /** The only datagram that the link has sent. If the port is closed, nobody has got it, and another endpoint may. */
+    /**
+     * A copy of the first datagram, kept until the link sends a second one. If the endpoint's port turns out to be
+     * closed, the datagram was not delivered and can be resent to another endpoint.
+     */
     private byte @Nullable [] spare;
 
     private boolean settled;
     private long openedNanos;
 
-    /** When there was last a reason to stay. */
+    /** The last time at which the endpoint sent a datagram or was found to be still suitable. */
     private long wantedNanos;
 
     /** @param number see {@link Dialer#link} */
@@ -78,7 +89,7 @@ final class FlowRoute implements DatagramLink.Events {
         this.backlog = new Backlog(port.waiting);
     }
 
-    /** Sends a datagram of the client, or lets it wait. */
+    /** Forwards a datagram from the client, or queues it if the link is not open. */
     void send(ByteBuf datagram) {
         if (endpoint != null && endpoint.state().health().isHeld()) {
             leave();
@@ -92,7 +103,8 @@ final class FlowRoute implements DatagramLink.Events {
             } else if (link == present) {
                 port.dropped(DropReason.CONGESTED);
             } else {
-                // The kernel has reported the refusal of an earlier datagram instead of sending this one.
+                // Retry this datagram. It was not sent, because the send call only revealed that the endpoint had
+                // refused an earlier one, which ended the link.
                 flow.forward(datagram);
             }
         } else if (!backlog.add(datagram)) {
@@ -112,7 +124,10 @@ final class FlowRoute implements DatagramLink.Events {
                         .array();
     }
 
-    /** Opens a link to the endpoint whose link was lost, or else to the balancer's choice. */
+    /**
+     * Reopens a lost link if its endpoint is still usable. Otherwise opens a link to an endpoint selected by the
+     * balancer.
+     */
     private void connect() {
         if (port.context.routesExpired(loop.now()) || !flow.followRoutes()) {
             return;
@@ -149,7 +164,7 @@ final class FlowRoute implements DatagramLink.Events {
         }
     }
 
-    /** Goes on if the application now has an endpoint. */
+    /** Resumes a waiting flow if the application now has an endpoint. */
     private void recheck() {
         if (!attempt.isWaiting() || port.isHandedOver() || !flow.followRoutes()) {
             return;
@@ -209,7 +224,10 @@ final class FlowRoute implements DatagramLink.Events {
         flow.answer(datagram);
     }
 
-    /** Silence is as good as an answer, since some applications never answer. */
+    /**
+     * Records that the endpoint is reachable. Some UDP applications never reply, so it is enough that the endpoint has
+     * not refused the datagrams.
+     */
     private void settle() {
         settled = true;
         attempt.openEnded(true);
@@ -264,10 +282,11 @@ final class FlowRoute implements DatagramLink.Events {
         }
     }
 
-    /** Leaves an endpoint that should lose its flows. */
+    /** Detaches the flow from its endpoint if the endpoint should no longer receive traffic. */
     private void review(long nowNanos) {
         if (endpoint == null || endpoint.state().retired()) {
-            // The member of an application may restart, and then offer it under another id.
+            // The endpoint is gone, so look for another with the same address. Its cluster member may just have
+            // restarted under a new ID.
             rejoin(other -> other.address().equals(address));
         }
         if (isWanted()) {
@@ -278,7 +297,8 @@ final class FlowRoute implements DatagramLink.Events {
         if (nowNanos - wantedNanos >= LEAVE_NANOS || (health != null && health.isHeld())) {
             leave();
         } else if (health != null && health.has(EndpointFact.LEAVING)) {
-            // The member need not wait. Its application may go on without it.
+            // Stop counting this flow as in flight, so that it does not delay the endpoint's member from leaving the
+            // cluster. Keep forwarding, because the application may still be running afterwards.
             attempt.end(Outcome.ANSWERED);
         } else if (health != null && endpoint != null && attempt.endpoint() == null) {
             count(endpoint);
@@ -312,7 +332,7 @@ final class FlowRoute implements DatagramLink.Events {
         attempt.openEnded(true);
     }
 
-    /** The next datagram chooses an endpoint anew. */
+    /** Detaches the flow from its endpoint. The next datagram triggers a new endpoint selection. */
     private void leave() {
         if (link != null) {
             link.close(false);
@@ -332,14 +352,17 @@ final class FlowRoute implements DatagramLink.Events {
         backlog.clear();
     }
 
-    /** Sets whether the endpoint's datagrams are read, or wait for another process. */
+    /**
+     * Enables or disables reading from the endpoint. While reading is disabled, datagrams are left for the process that
+     * takes over.
+     */
     void read(boolean on) {
         if (link != null) {
             link.read(on);
         }
     }
 
-    /** What another process needs to go on; null if there is no endpoint. */
+    /** Returns the state that another process needs to continue the flow, or null if there is no endpoint. */
     SavedFlow.@Nullable Route save() {
         InetSocketAddress to = address;
         return to == null || (link == null && endpoint == null)
@@ -351,7 +374,7 @@ final class FlowRoute implements DatagramLink.Events {
                         link == null ? -1 : link.descriptor());
     }
 
-    /** Goes on where another process has stopped. */
+    /** Restores the state saved by the previous process. */
     void resume(SavedFlow.Route saved) {
         address = saved.endpoint();
         rejoin(saved::leadsTo);

@@ -9,32 +9,38 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which flows of a port have room. Nothing tells a forged sender from a real one, so the table protects who came first, and keeps
- * places for who comes later (a segmented LRU list).
+ * Decides which flows a UDP port keeps when it is full. A flood of spoofed senders must not displace existing clients,
+ * yet new clients must still get in. Flows are therefore split into two groups (a segmented LRU list).
  *
- * <p>An <em>established</em> flow keeps its place while it is in use. The first flows of a quiet port are established at once, others when
- * their client goes on sending. They fill two thirds of the room at most. The other flows are on <em>probation</em>: the one that was quiet
- * longest makes room for a new flow. Times are {@link System#nanoTime()}. Not thread-safe.
+ * <p>An <em>established</em> flow keeps its slot while it is in use. A flow becomes established when its client
+ * continues to send, or immediately on a lightly loaded port. These flows occupy at most two thirds of the capacity.
  *
- * @param <F> a flow, compared by identity
+ * <p>All other flows are on <em>probation</em>. The least recently used of them is evicted to make room for a new flow.
+ *
+ * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
+ *
+ * @param <F> the type of flow, compared by identity
  */
 final class FlowTable<F> {
-    /** A flow is in use for so long after a datagram. WireGuard sends one every 25 s. */
+    /** How long a flow counts as in use after its last datagram. WireGuard sends a keepalive every 25 s. */
     static final long IN_USE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** A flow on probation has this time to get its answer. It also bounds the sockets that a flood opens in a second. */
+    /**
+     * The grace period for a flow that is not yet established. After each datagram, the flow is safe from eviction for
+     * this long, so that it can receive a reply. This also limits how many sockets a flood can open per second.
+     */
     static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Places for flows on probation that a port has, however little room there is. */
+    /** The number of new, not yet established flows that a port can always hold, regardless of its capacity. */
     static final int MIN_PROBATION = 16;
 
     private final ToLongFunction<F> lastUse;
 
-    // The one that was quiet longest comes first.
+    // Both maps are ordered with the least recently used flow first.
     private final Map<F, F> established = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<F, F> probation = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** @param lastUse when a flow had its last datagram */
+    /** @param lastUse returns the time of a flow's last datagram */
     FlowTable(ToLongFunction<F> lastUse) {
         this.lastUse = lastUse;
     }
@@ -43,12 +49,12 @@ final class FlowTable<F> {
         return established.size() + probation.size();
     }
 
-    /** Whether a flow has to end before another one is added. */
+    /** Returns whether a flow must be evicted before a new flow can be added. */
     boolean isFull(int room) {
         return size() >= room && probation.size() >= MIN_PROBATION;
     }
 
-    /** The flow to end next; null if all have to stay for now. */
+    /** Returns the next flow to evict, or null if no flow may be evicted yet. */
     @Nullable
     F victim(long nowNanos) {
         return quietFor(probation, GRACE_NANOS, nowNanos);
@@ -63,12 +69,15 @@ final class FlowTable<F> {
         (established.size() < room / 4 ? established : probation).put(flow, flow);
     }
 
-    /** A flow has had a datagram. Returns whether it is established. */
+    /** Marks a flow as recently used, and returns whether it is established. */
     boolean used(F flow) {
         return established.get(flow) != null || probation.get(flow) == null;
     }
 
-    /** Establishes a flow on probation, if there is a place or one that is no longer in use. */
+    /**
+     * Marks a flow as established, so that new flows cannot evict it. The number of established flows is limited. At
+     * the limit, an unused flow is demoted to make room. If all are in use, nothing changes.
+     */
     void establish(F flow, int room, long nowNanos) {
         F unused = established.size() < room / 3 * 2 ? null : quietFor(established, IN_USE_NANOS, nowNanos);
         if (unused != null) {
@@ -89,7 +98,7 @@ final class FlowTable<F> {
         return probation.size();
     }
 
-    /** A copy with all flows, from the one that would end first to the one that would end last. */
+    /** Returns a new list of all flows in eviction order. */
     List<F> inOrder() {
         List<F> all = new ArrayList<>(size());
         all.addAll(probation.keySet());

@@ -13,13 +13,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a port for parents takes: datagrams of a parent, each after a PROXY header with its client. A tunnel from a parent ends in this
- * process, and passes its datagrams on by sockets that it names here. Thread-safe.
+ * Validates the datagrams on a port reserved for parent load balancers. Each datagram must come from a parent and start
+ * with a PROXY header that identifies the client. A tunnel from a parent forwards datagrams through local sockets,
+ * which it registers here as trusted sources. Thread-safe.
  */
 final class ParentDatagrams implements Destination.Sources {
     private final Set<InetSocketAddress> tunnelSources = ConcurrentHashMap.newKeySet();
 
-    /** @param bound the address of the port */
+    /** @param bound the local address to which the UDP port is bound */
     Destination destination(InetSocketAddress bound) {
         InetAddress host =
                 bound.getAddress().isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound.getAddress();
@@ -36,7 +37,10 @@ final class ParentDatagrams implements Destination.Sources {
         tunnelSources.remove(source);
     }
 
-    /** Reads the header. Returns null, and counts the datagram as dropped, if it is not of a parent or has no header. */
+    /**
+     * Reads the PROXY header and returns the flow key. If the datagram is not from a parent or has no header, counts it
+     * as dropped and returns null.
+     */
     @Nullable
     FlowKey keyOf(DatagramPacket packet, UdpPort port) {
         if (!port.context.parents().contains(packet.sender().getAddress())

@@ -19,14 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A flow on its way to the process that replaces this one.
+ * The state of a UDP flow that is handed over to a replacement process.
  *
- * @param peer gets the answers
- * @param socket the address that they leave from
+ * @param peer the address to which replies are sent
+ * @param socket the local address from which replies are sent
  * @param lasting whether the client has sent more than its first request
  */
 record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, boolean lasting, Route route) {
-    /** The first line of a description. A line for each flow follows. */
+    /** The first line of the serialized form. It is followed by one line per flow. */
     private static final String FORMAT = "udp-flows 1";
 
     private static final int FIELDS = 9;
@@ -34,12 +34,15 @@ record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, 
     private static final Logger log = LoggerFactory.getLogger(SavedFlow.class);
 
     /**
-     * @param member offers the endpoint; empty if that is not known
+     * @param member the member that offers the endpoint, or empty if unknown
      * @param number see {@link Dialer#link}
-     * @param descriptor of its socket; -1 for none
+     * @param descriptor the file descriptor of the socket to the endpoint, or -1 if there is none
      */
     record Route(InetSocketAddress endpoint, String member, long number, int descriptor) {
-        /** Each process gives the tunnels its own addresses. */
+        /**
+         * Returns whether this route refers to the given endpoint. Tunnel addresses cannot be compared directly,
+         * because each process assigns its own.
+         */
         boolean leadsTo(Endpoint other) {
             InetAddress host = other.address().getAddress();
             return TunnelAddress.is(endpoint.getAddress()) && TunnelAddress.is(host)
@@ -73,7 +76,7 @@ record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, 
         return new DatagramState(lines.toString(), descriptors);
     }
 
-    /** Returns no flows if the description has another form. */
+    /** Parses the saved flows. Returns an empty list if the format is not recognized. */
     static List<SavedFlow> read(DatagramState state) {
         List<String> lines = state.description().lines().toList();
         if (lines.isEmpty() || !lines.get(0).equals(FORMAT)) {

@@ -35,15 +35,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Relays the datagrams of one UDP port. All its sockets and flows are on one event loop. Threads as for {@link DatagramService}. */
+/**
+ * Relays the datagrams of one UDP port. All of its sockets and flows run on one event loop. See {@link DatagramService}
+ * for the threading rules.
+ */
 public final class UdpPort implements DatagramService, Sweepable {
-    /** Flows that go to the next process. Datagrams wait in the kernel while their sockets are passed. */
+    /**
+     * The maximum number of flows handed over to a replacement process. It is limited because datagrams queue up in the
+     * kernel while the sockets are being transferred.
+     */
     static final int MAX_HANDED_OVER = 2_048;
 
-    /** The flows of a port with tunnels at first. A backend may take fewer than this proxy, and tells so only by refusing one. */
+    /**
+     * The initial flow limit for a port with tunnelled endpoints. A backend may have a lower limit than this proxy,
+     * which only becomes apparent when it refuses a flow.
+     */
     private static final int FIRST_TUNNEL_ROOM = 1_024;
 
-    /** Each sweep tries this part more, while the flows need it. */
+    /** While there is demand, each sweep raises the limit on tunnelled flows by {@code 1/TUNNEL_GROWTH_PART}. */
     private static final int TUNNEL_GROWTH_PART = 32;
 
     private static final long CALL_SECONDS = 10;
@@ -66,13 +75,17 @@ public final class UdpPort implements DatagramService, Sweepable {
     private int tunnelRoom = FIRST_TUNNEL_ROOM;
     private long waitingBytes;
 
-    /** Another process has the flows. This one must neither close their sockets, which may be on their way, nor take their streams back. */
+    /**
+     * Whether the flows have been handed over to a replacement process. If so, this process must not close their
+     * sockets, because the transfer may still be in progress. Nor may it reopen their tunnel streams, which would take
+     * the flows back.
+     */
     private boolean handedOver;
 
     private boolean closed;
     private int sweepIndex = NOT_SWEPT;
 
-    /** @param loop serves the port */
+    /** @param loop the event loop that serves the port */
     public UdpPort(Loop loop, Dialer dialer, ProxyContext context, ListenerHandle listener, FlowBudget budget) {
         this.loop = loop;
         this.dialer = dialer;
@@ -95,7 +108,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Where a tunnel from a parent leads. Any thread.
+     * Returns the destination for datagrams that arrive through a tunnel from a parent load balancer. May be called
+     * from any thread.
      *
      * @param bound the address of this port
      */
@@ -103,7 +117,7 @@ public final class UdpPort implements DatagramService, Sweepable {
         return parents.destination(bound);
     }
 
-    /** Whether an endpoint is behind a tunnel that is not open. Any thread. */
+    /** Returns whether any endpoint is behind a tunnel that is not open. May be called from any thread. */
     public boolean lacksTunnel() {
         Upstream to = upstream();
         return to != null && to.endpoints().stream().anyMatch(endpoint -> dialer.lacksTunnel(endpoint.address()));
@@ -131,7 +145,10 @@ public final class UdpPort implements DatagramService, Sweepable {
         }
     }
 
-    /** Makes room for a new flow, and returns its application. Returns null if the datagram is dropped. */
+    /**
+     * Checks that a new flow is allowed and makes room for it. Returns its upstream, or null if the datagram is
+     * dropped.
+     */
     private @Nullable Upstream admit(FlowKey key, InetSocketAddress sender, int port) {
         Upstream to = closed || handedOver ? null : upstream();
         InetAddress client = key.client().getAddress();
@@ -139,7 +156,9 @@ public final class UdpPort implements DatagramService, Sweepable {
                 || context.bans().contains(client)
                 || !to.admits(client, null)
                 || dialer.breakLoop(sender, port)
-                // With this forged sender, an application would answer its own answers for ever.
+                // Refuse datagrams whose source address is one of the endpoints. With such a spoofed source, the
+                // application's replies would be sent back to the application, which could answer them in an endless
+                // loop.
                 || to.endpoints().stream()
                         .anyMatch(endpoint -> endpoint.address().equals(sender))) {
             dropped(DropReason.REFUSED);
@@ -148,7 +167,7 @@ public final class UdpPort implements DatagramService, Sweepable {
         if (flows.isEmpty()) {
             noteTunnels(to);
         }
-        // Two, so that the port shrinks when others need room.
+        // Evict up to two flows per new flow, so that the table shrinks when its capacity has been reduced.
         if (!makeRoom(2)) {
             dropped(DropReason.LIMIT);
             return null;
@@ -156,7 +175,10 @@ public final class UdpPort implements DatagramService, Sweepable {
         return to;
     }
 
-    /** Ends up to so many flows while the table is full. Returns whether it has ended one, or had no need to. */
+    /**
+     * Evicts up to {@code most} flows while the table is full. Returns false if the table is full and no flow could be
+     * evicted.
+     */
     private boolean makeRoom(int most) {
         int ended = 0;
         for (; ended < most && table.isFull(room()); ended++) {
@@ -178,7 +200,10 @@ public final class UdpPort implements DatagramService, Sweepable {
                 .anyMatch(endpoint -> TunnelAddress.is(endpoint.address().getAddress()));
     }
 
-    /** A backend has refused a flow. Older flows have to make room there too. */
+    /**
+     * Lowers the flow limit after a backend has refused a flow. The lower limit causes old flows to be evicted, which
+     * also frees capacity on the backend.
+     */
     void tunnelIsFull() {
         tunnelRoom = Math.max(FlowTable.MIN_PROBATION, Math.min(tunnelRoom, table.size() / 4 * 3));
     }
@@ -203,14 +228,19 @@ public final class UdpPort implements DatagramService, Sweepable {
         }
     }
 
-    /** @param lasting whether the flow should be established */
+    /**
+     * Records that a flow was just used.
+     *
+     * @param lasting whether the client has sent more than its first request, which qualifies the flow for protection
+     *     from eviction
+     */
     void used(Flow flow, boolean lasting) {
         if (!table.used(flow) && lasting) {
             table.establish(flow, room(), loop.now());
         }
     }
 
-    /** The application of the port in the current snapshot; null after the port was closed. */
+    /** Returns the port's upstream in the current snapshot, or null if the port has been closed. */
     @Nullable
     Upstream upstream() {
         return context.snapshot().session(listener);
@@ -268,14 +298,17 @@ public final class UdpPort implements DatagramService, Sweepable {
         return table.onProbation() <= FlowTable.MIN_PROBATION;
     }
 
-    /** Connections have used up the budget. Established flows end last, and half of them at a time. */
+    /**
+     * Evicts flows because connections have exhausted the memory budget. All flows that are not yet established are
+     * evicted. If there are none, half of the established flows are evicted.
+     */
     @Override
     public void evict() {
         int victims = table.onProbation() > 0 ? table.onProbation() : (table.size() + 1) / 2;
         table.inOrder().subList(0, victims).forEach(flow -> end(flow, ErrorCause.MEMORY_LIMIT));
     }
 
-    /** The flows end with their port. */
+    /** Does nothing, because flows end when their port is closed. */
     @Override
     public void drain() {}
 
@@ -321,8 +354,8 @@ public final class UdpPort implements DatagramService, Sweepable {
             handedOver = false;
             flows.values().forEach(flow -> flow.route.read(true));
             Set<Integer> unused = new HashSet<>(before.descriptors());
-            // They come with the most important one first. It has to be established first, and to be the last in the
-            // table's order.
+            // Resume the flows in saved order, most important first, because only the first ones are protected from
+            // eviction. Then touch them in reverse, so that the most important flow is also the most recently used.
             List<Flow> resumed = new ArrayList<>();
             for (SavedFlow one : saved) {
                 Flow flow = resume(one);
@@ -355,14 +388,14 @@ public final class UdpPort implements DatagramService, Sweepable {
         return flow;
     }
 
-    /** UDP has no end that could be waited for. */
+    /** Closes the port immediately. UDP flows have no explicit end, so they cannot be drained. */
     @Override
     public void close(Runnable closeSockets) {
         await(this::abort);
         closeSockets.run();
     }
 
-    /** Runs a task on the loop. Returns whether it was done in time. */
+    /** Runs a task on the event loop and waits for it. Returns whether it succeeded within the timeout. */
     private boolean await(Runnable task) {
         Future<?> running = loop.executor().submit(task);
         running.awaitUninterruptibly(CALL_SECONDS, TimeUnit.SECONDS);
@@ -372,7 +405,7 @@ public final class UdpPort implements DatagramService, Sweepable {
         return running.isSuccess();
     }
 
-    /** The last handler of each socket of the port. */
+    /** The last handler in the pipeline of each of the port's sockets. */
     private final class Reader extends ChannelInboundHandlerAdapter {
         private final DatagramSockets.Socket socket;
 

@@ -1,11 +1,13 @@
 /**
- * UDP ports. The datagrams between one client address and one local address are a flow, which has a socket or a tunnel's stream of its own
- * to its endpoint.
+ * Proxies UDP ports. The datagrams between one client address and one local address form a flow. Each flow has its own
+ * socket or tunnel stream to its endpoint.
  *
- * <p>{@link io.scrimplb.proxy.udp.UdpPort} reads a port on one event loop. {@code FlowTable} decides which flows have room, within the
- * {@link io.scrimplb.proxy.udp.FlowBudget} of all ports. {@code Flow} is the client's side of a flow, and {@code FlowRoute} the endpoint's.
+ * <p>{@link io.scrimplb.proxy.udp.UdpPort} reads a port on one event loop. {@code FlowTable} decides which flows to
+ * keep, within the {@link io.scrimplb.proxy.udp.FlowBudget} shared by all ports. {@code Flow} is the client side of a
+ * flow, and {@code FlowRoute} is the endpoint side.
  *
- * <p>Anybody can forge the sender of a datagram. So a flow never counts against its client's address, and never ends a flow that is in use.
+ * <p>The source address of a datagram is easy to spoof. Flows therefore never count against the limits of a client
+ * address, and a new flow never evicts a flow that is in use.
  */
 @NullMarked
 package io.scrimplb.proxy.udp;

@@ -25,23 +25,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The attempts of one exchange or TCP session to reach an endpoint, one after the other. Each one ends with an {@link Outcome}, which is
- * the only way in which traffic teaches the proxy about endpoints. Belongs to one event loop. Used again for the next exchange.
+ * Manages the successive attempts of one exchange or TCP session to reach an endpoint. Each attempt ends with an {@link
+ * Outcome}, which is the only way in which traffic affects the recorded health of endpoints. Confined to one event
+ * loop. Instances are reused for the next exchange.
  */
 public final class Attempt {
     /**
-     * Connections to open at the same time for one request, if the next endpoint is known to accept none. Without this limit, each request
-     * would soon open one to every endpoint while the network is down, and use up the file descriptors.
+     * Once a request has this many connection attempts in progress, it starts no more to endpoints that are known to be
+     * unreachable. Otherwise, during a network outage, each request would try every endpoint at once and exhaust the
+     * file descriptors.
      */
     private static final int MAX_HOPELESS = 3;
 
-    /** Connects to a busy endpoint that may time out for one request. A minute with the default timeout. */
+    /**
+     * The maximum number of connect timeouts on a busy endpoint that a request tolerates. This amounts to one minute
+     * with the default timeout.
+     */
     private static final int MAX_BUSY_CONNECTS = 20;
 
     /** Time without a response from an endpoint after which its host is checked. */
     private static final long HOST_DOUBT_NANOS = 1_000_000_000L;
 
-    /** Age at which a TCP session, or a response without a length, counts as a stream. Nobody waits for the end of a stream. */
+    /**
+     * The age at which a TCP session, or a response of unknown length, counts as a long-lived stream. Draining does not
+     * wait for such streams to end.
+     */
     private static final long STREAM_NANOS = 5_000_000_000L;
 
     private static final Logger log = LoggerFactory.getLogger(Attempt.class);
@@ -57,31 +65,37 @@ public final class Attempt {
     private int status;
     private int busyConnects;
 
-    /** The detector to which this request was reported as waiting for a worker; null if it was not reported. */
+    /**
+     * The detector that was told that this request is waiting on a new connection to its endpoint, or null if none was
+     * told.
+     */
     private @Nullable BlockedWorkerDetector awaitedWorker;
 
-    /** Whether the current attempt may go on for ever, and whether it counts as a stream already. */
+    /** Whether the current attempt may last indefinitely, and whether it already counts as a long-lived stream. */
     private boolean openEnded;
 
     private boolean stream;
 
-    /** The endpoint that has the client's session, as of the last choice; null for none. */
+    /** The endpoint that held the client's sticky session at the last selection, or null if there is none. */
     private @Nullable Endpoint session;
 
-    /** Whether a child in a tree has said that it has an endpoint soon, a tunnel is missing, or an endpoint was withdrawn. */
+    /**
+     * Whether an endpoint is likely to become available soon. This is the case if a child load balancer says so, if a
+     * lost tunnel may reconnect, or if a removed endpoint may have a replacement.
+     */
     private boolean endpointExpected;
 
     /** Whether a later snapshot has an endpoint that {@link #upstream} lacks. */
     private boolean outdated;
 
-    /** @param trials gets the endpoints that are put aside */
+    /** @param trials is notified of ejected endpoints */
     public Attempt(Loop loop, EndpointTrials trials) {
         this.loop = loop;
         this.trials = trials;
         this.wait = new EndpointWait(loop);
     }
 
-    /** Sets the upstream of the attempts that follow. */
+    /** Sets the upstream for subsequent attempts. */
     public void of(Upstream among) {
         upstream = among;
         outdated = false;
@@ -89,10 +103,10 @@ public final class Attempt {
     }
 
     /**
-     * Sets where the request comes from.
+     * Sets the origin of the request.
      *
-     * @param client null if that is not known
-     * @param version the only one to use, because a parent in a tree has chosen it; null for any
+     * @param client the client's address, or null if unknown
+     * @param version the version chosen by a parent load balancer, or null if any version may be used
      */
     public void from(@Nullable InetAddress client, @Nullable String version) {
         wait.from(client);
@@ -106,16 +120,19 @@ public final class Attempt {
         }
     }
 
-    /** The cookie that keeps the client on the current endpoint, without {@code Secure}; null if it needs none. */
+    /**
+     * Returns the cookie that pins the client to the current endpoint, without the {@code Secure} attribute, or null if
+     * no cookie is needed.
+     */
     public @Nullable String cookie() {
         return upstream == null || current == null ? null : upstream.balancer().setCookie(current, pick);
     }
 
     /**
-     * Waits in the queue for an endpoint, after {@link #next} has found none.
+     * Queues the request after {@link #next} has found no endpoint.
      *
-     * @param wakeUp is called when there may be one, at every sweep too
-     * @return false if waiting does not help, or if enough others wait
+     * @param wakeUp called when an endpoint may have become available, and at every sweep
+     * @return false if waiting would not help or the queue is full
      */
     public boolean waitForEndpoint(Runnable wakeUp) {
         if (upstream == null || !mayHelpToWait()) {
@@ -129,7 +146,7 @@ public final class Attempt {
         return entered;
     }
 
-    /** Whether an endpoint would take the request if its member did not hold it. */
+    /** Returns whether an endpoint that could serve the request is paused or asleep, and is expected to resume. */
     public boolean awaitsRelease() {
         return upstream != null && EndpointChoice.awaitsRelease(upstream, pick);
     }
@@ -143,11 +160,12 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether an endpoint may soon be able to take the request, after {@link #next} has found none.
+     * Returns whether an endpoint may soon be able to take the request. Call this after {@link #next} has found no
+     * endpoint.
      *
-     * <p>A request that an endpoint has dropped may have caused a crash, so it does not wait for that endpoint to
-     * restart. It does wait if another version or endpoint is about to take over, because dropped requests are often
-     * the first sign that the old version has stopped.
+     * <p>If an endpoint received this request but never responded, the request may have crashed it. Such a request does
+     * not wait for that endpoint to restart. It may still wait for another version or endpoint that is about to take
+     * over.
      */
     public boolean mayHelpToWait() {
         if (upstream == null || sent.isExhausted()) {
@@ -160,7 +178,10 @@ public final class Attempt {
         return !sent.isUnanswered() && (endpointExpected || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
     }
 
-    /** Lets the request wait for {@link #recheck} if the upstream of the latest snapshot has an endpoint that it could not try. */
+    /**
+     * Records whether the latest snapshot has added an endpoint since this request looked for one. If so, the request
+     * may wait instead of failing, and {@link #recheck} can find the new endpoint.
+     */
     public void compareWith(Upstream latest) {
         Upstream before = upstream;
         if (before != null && before != latest && latest.takesOverFrom(before)) {
@@ -172,7 +193,7 @@ public final class Attempt {
         }
     }
 
-    /** Whether an endpoint got the request and did not answer it. */
+    /** Returns whether an endpoint received the request but did not respond. */
     public boolean isUnanswered() {
         return sent.isUnanswered();
     }
@@ -181,15 +202,19 @@ public final class Attempt {
         return wait.isWaiting();
     }
 
-    /** Whether the time to wait in the queue is over, another client has got the place, or the application has failed to start. */
+    /**
+     * Returns whether the request must stop waiting, because it has timed out, another client has displaced it from the
+     * queue, or the application has failed to start.
+     */
     public boolean hasWaited() {
         noteHold();
         return upstream != null && (wait.isOver(upstream) || (upstream.hasFailedToStart() && !mayHelpToWait()));
     }
 
     /**
-     * Looks for an endpoint in the upstream of a later snapshot. Leaves the queue if there is one that a new request would get too, and
-     * that accepts connections as far as is known. The next attempt may use every endpoint again.
+     * Looks for an endpoint again, using the upstream from a newer snapshot. The endpoint is selected as for a new
+     * request, so previously tried endpoints are eligible again. The request leaves the queue if an endpoint is found,
+     * unless that endpoint is known to be unreachable.
      */
     public boolean recheck(Upstream now) {
         of(now);
@@ -198,7 +223,8 @@ public final class Attempt {
         Endpoint found = now.balancer().pick(pick);
         if (found == null
                 || found.state().health().ejection().isUnreachable()
-                // The endpoint is dropping requests, and a background probe will soon show whether it has stopped.
+                // After one unanswered attempt, do not retry on an endpoint that is dropping requests. A background
+                // probe will soon show whether it has stopped.
                 || (sent.isUnanswered() && found.state().health().stall().isBroken())
                 || EndpointChoice.isWorthWaiting(now, pick, found)) {
             return false;
@@ -207,18 +233,20 @@ public final class Attempt {
         return true;
     }
 
-    /** Leaves the queue. */
     public void stopWaiting() {
         wait.leave();
     }
 
-    /** Whether an endpoint could take the request if it did not have so many others. */
+    /** Returns whether an endpoint that could serve the request is at its concurrency limit. */
     public boolean isFull() {
         Upstream among = upstream;
         return among != null && among.endpoints().stream().anyMatch(pick::isFull);
     }
 
-    /** Picks the next endpoint and begins an attempt. Null if none is left, or if enough got the request. */
+    /**
+     * Picks the next endpoint and begins an attempt. Returns null if no endpoint is left or the retry limit has been
+     * reached.
+     */
     public @Nullable Endpoint next() {
         Upstream among = upstream;
         if (among == null || !sent.mayGoOn(among, loop.now()) || mustQueue(among)) {
@@ -228,7 +256,7 @@ public final class Attempt {
         session = among.balancer().session(pick);
         Endpoint endpoint = pick(among);
         while (endpoint != null && endpoint.state().attemptBegun() > pick.capacity(endpoint)) {
-            // Another event loop was quicker.
+            // Pick again, because another event loop has just taken the endpoint's last free slot.
             endpoint.state().attemptEnded();
             endpoint = pick(among);
         }
@@ -247,12 +275,14 @@ public final class Attempt {
         return EndpointChoice.of(among, pick, !sent.isUnanswered());
     }
 
-    /** Whether others wait for an endpoint that is full, and come first. */
+    /** Returns whether this request must queue behind other requests that are already waiting for a full endpoint. */
     private boolean mustQueue(Upstream among) {
         return pick.tried() == 0 && !wait.hadTurn() && EndpointChoice.mustQueue(among);
     }
 
-    /** Whether the request may be taken back from the current endpoint, because another one is fit for it. */
+    /**
+     * Returns whether the current attempt may be abandoned in order to retry the request on another healthy endpoint.
+     */
     public boolean hasBetter() {
         Upstream among = upstream;
         if (among == null) {
@@ -269,7 +299,7 @@ public final class Attempt {
         begin(endpoint);
     }
 
-    /** Begins another attempt with an endpoint that was tried before. It does not count as another try. */
+    /** Begins another attempt on an endpoint that was already tried. This does not count as a retry. */
     public void again(Endpoint endpoint) {
         begin(endpoint);
     }
@@ -288,15 +318,16 @@ public final class Attempt {
         endpoint.state().counters().begun(loop.index(), loop.now());
     }
 
-    /** The endpoint of the current attempt; null between attempts. */
+    /** Returns the endpoint of the current attempt, or null between attempts. */
     public @Nullable Endpoint endpoint() {
         return current;
     }
 
     /**
-     * The head of the final response has arrived.
+     * Records that the head of the final response has arrived.
      *
-     * @param askedNanos when the end of the request was sent, as {@link System#nanoTime()}. A slow upload does not make an endpoint slow
+     * @param askedNanos the {@link System#nanoTime()} at which the request was fully sent. Response time is measured
+     *     from then, so that a slow upload does not count against the endpoint
      * @param client the client's address
      */
     public void responded(int responseStatus, long askedNanos, InetAddress client) {
@@ -314,9 +345,10 @@ public final class Attempt {
     }
 
     /**
-     * Nothing tells when the current attempt ends.
+     * Marks the current attempt as having no predictable end.
      *
-     * @param isStream whether it is meant to last, as a WebSocket is. Others become a stream in {@link #age}
+     * @param isStream whether it is known to be long-lived, like a WebSocket. Otherwise {@link #age} classifies it as a
+     *     stream later
      */
     public void openEnded(boolean isStream) {
         openEnded = true;
@@ -326,7 +358,10 @@ public final class Attempt {
         }
     }
 
-    /** Called at every sweep while an endpoint has the request or session. */
+    /**
+     * If an attempt has no predictable end and has run for long enough, counts it as a long-lived stream. Called at
+     * every sweep while the attempt is active.
+     */
     public void age(long nowNanos) {
         if (openEnded) {
             openEnded(nowNanos - begunNanos >= STREAM_NANOS);
@@ -334,10 +369,10 @@ public final class Attempt {
     }
 
     /**
-     * The request still waits for a response. Called at every sweep.
+     * Records that the request is still waiting for a response. Called at every sweep.
      *
-     * @param askedNanos when its end was sent, or its head if it is not complete
-     * @param reused whether the endpoint has answered on this connection before
+     * @param askedNanos when the request was fully sent or, if it is incomplete, when its head was sent
+     * @param reused whether the endpoint has responded on this connection before
      */
     public void waiting(long askedNanos, boolean complete, boolean reused) {
         long waitedNanos = loop.now() - askedNanos;
@@ -354,7 +389,10 @@ public final class Attempt {
         awaitedWorker.waiting(loop.now());
     }
 
-    /** Whether there is a reason to look whether the host of the current endpoint is still there. */
+    /**
+     * Returns whether the current endpoint shows signs of trouble, so that the reachability of its host should be
+     * checked.
+     */
     public boolean doubtsHost() {
         Endpoint endpoint = current;
         return endpoint != null
@@ -363,7 +401,10 @@ public final class Attempt {
                         || endpoint.state().health().stall().isStalledSince(loop.now() - HOST_DOUBT_NANOS));
     }
 
-    /** Learns from the connection on which the request waits. Returns whether its host is gone. */
+    /**
+     * Updates the endpoint's health from the state of the connection on which the request is waiting. Returns whether
+     * the endpoint's host is gone.
+     */
     public boolean isHostGone(HostSilence silence) {
         if (current != null && silence == HostSilence.NONE) {
             current.state().health().ejection().busy(loop.now());
@@ -373,7 +414,10 @@ public final class Attempt {
         return silence == HostSilence.GONE;
     }
 
-    /** Whether the application wants a request repeated that was sent at this time. Never one of a session. */
+    /**
+     * Returns whether the application's retry timeout has expired for a request sent at the given time. Always false
+     * for a request with a sticky session.
+     */
     public boolean isRetryDue(long askedNanos) {
         Duration limit =
                 upstream == null ? null : upstream.health().retryTimeout().orElse(null);
@@ -381,11 +425,12 @@ public final class Attempt {
     }
 
     /**
-     * Connecting to an endpoint takes unusually long. Later requests avoid it until a connection is made.
+     * Checks whether connecting to an endpoint is taking unusually long. If so, later requests avoid the endpoint until
+     * a connection succeeds.
      *
-     * @param waitedNanos time since the connect began
-     * @param opening number of connections that are being opened for the request
-     * @return whether to try another endpoint at the same time
+     * @param waitedNanos the time since the connection attempt began
+     * @param opening the number of connections being opened for the request
+     * @return whether to try another endpoint in parallel
      */
     public boolean isSlow(Endpoint endpoint, long waitedNanos, int opening) {
         Upstream among = upstream;
@@ -398,13 +443,15 @@ public final class Attempt {
         if (endpoint == session && !stopped) {
             return false;
         }
-        // A lost packet is no reason to use an endpoint that has not passed its health check.
+        // Decide whether the best remaining endpoint is worth a parallel attempt. One that has not passed its health
+        // check qualifies only if the slow endpoint seems to have stopped, since the delay may otherwise be just a lost
+        // packet.
         Standing least = opening >= MAX_HOPELESS ? Standing.UNHEALTHY : Standing.UNREACHABLE;
         Standing best = pick.bestStanding(among.endpoints());
         return best.isAtLeast(least) && (stopped || best.isAtLeast(Standing.DOUBTED) || best == Standing.UNREACHABLE);
     }
 
-    /** The end of the response says that the endpoint has failed, as gRPC does. Counts like the status 500. */
+    /** Records a failure reported at the end of the response, as in gRPC trailers. It is treated like status 500. */
     public void failedAfterHead(InetAddress client) {
         if (current != null && status < 500) {
             status = 500;
@@ -412,7 +459,10 @@ public final class Attempt {
         }
     }
 
-    /** A connection was made. The endpoint becomes that of the current attempt, if it was set aside for a quicker one. */
+    /**
+     * Records a successful connection to {@code endpoint} and makes that endpoint the current one. A parallel attempt
+     * may have changed the current endpoint in the meantime.
+     */
     public void connected(Endpoint endpoint, long tookNanos) {
         endpoint.state().connected(loop.now());
         endpoint.state().connectPatience().connected(tookNanos);
@@ -422,18 +472,20 @@ public final class Attempt {
     }
 
     /**
-     * Connecting to an endpoint failed, which ends the attempt. Logs the fault if it is new, because only the application's owner can
-     * fix it.
+     * Records a failed connection and ends the attempt. A new failure is logged, because only the application's owner
+     * can fix it.
      */
     public void connectFailed(Endpoint endpoint, Throwable cause) {
-        // A later snapshot may have the successor of an endpoint that was withdrawn meanwhile.
+        // Let the request wait if the tunnel is down or the endpoint was removed. The tunnel may reconnect, and a newer
+        // snapshot may contain a replacement endpoint.
         endpointExpected |= TunnelException.isMissing(cause) || endpoint.state().retired();
         boolean tls = cause instanceof EndpointTlsException;
         boolean busy = cause instanceof ConnectTimeoutException
                 && endpoint.state().health().ejection().isBusy(loop.now())
                 && busyConnects++ < MAX_BUSY_CONNECTS;
         if (busy) {
-            // Only its backlog is full. The request tries it again, unless another endpoint is better.
+            // The endpoint is alive, but its accept backlog is full. Try it again unless a better endpoint is
+            // available.
             pick.allow(endpoint);
         }
         boolean blamed = !busy && (tls || Prober.Result.of(cause).blamesEndpoint());
@@ -473,8 +525,9 @@ public final class Attempt {
     }
 
     /**
-     * Ends the current attempt, because its endpoint is a child that has given the request back untouched. Wakes nobody in the
-     * queue: they would be given back too, and wake each other without a pause.
+     * Ends the current attempt because a child load balancer has declined the request without processing it. Ending an
+     * attempt normally wakes a queued request, but this method does not. The woken request would be declined too and
+     * would wake the next, in a busy loop.
      *
      * @param soon whether the child expects to have an endpoint soon
      */
@@ -496,7 +549,8 @@ public final class Attempt {
             endpoint.state().attemptEnded();
             Upstream of = upstream;
             if (wake && of != null && of.isLimited()) {
-                // Those in front may wait for another endpoint, which is theirs.
+                // Wake one queued request to use the freed slot. With session affinity, wake them all, because the
+                // first in line may be tied to a different endpoint.
                 of.queue().wake(of.balancer().binds() ? Integer.MAX_VALUE : 1);
             }
             endpoint.state().counters().ended(loop.index(), status, loop.now());
@@ -519,7 +573,7 @@ public final class Attempt {
         }
     }
 
-    /** Number of endpoints tried after the first. */
+    /** Returns the number of endpoints tried after the first. */
     public int retries() {
         return Math.max(0, pick.tried() - 1);
     }

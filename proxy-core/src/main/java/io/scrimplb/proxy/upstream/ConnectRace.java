@@ -7,9 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections that are being opened for one exchange or TCP session. Usually one; if it takes long, others to further endpoints
- * begin, and the first that stands is used. Nothing of the request was sent before, so this is safe for every request. Belongs to one
- * event loop.
+ * Tracks the pending connections of one exchange or TCP session. There is usually only one. If it is slow, connections
+ * to other endpoints are started in parallel, and the first to succeed is used. This is safe for any request, because
+ * no data is sent before the winner is known. Confined to one event loop.
  */
 public final class ConnectRace {
     private final List<Entrant> entrants = new ArrayList<>(2);
@@ -29,25 +29,30 @@ public final class ConnectRace {
             return endpoint;
         }
 
-        /** When the connect began, as {@link System#nanoTime()}. */
+        /** Returns the {@link System#nanoTime()} at which the connection attempt began. */
         public long begunNanos() {
             return begunNanos;
         }
 
-        /** Sets how to stop it. Connecting may have ended already. */
+        /** Sets the handle for cancelling the connection attempt, which may already have finished. */
         public void by(PendingConnection begun) {
             connecting = begun;
         }
     }
 
-    /** Adds a connection. To be called before connecting, which may fail at once. */
+    /**
+     * Adds a connection to the race. Call this before connecting, because the connection attempt may fail immediately.
+     */
     public Entrant enter(Endpoint endpoint, long nowNanos) {
         Entrant entrant = new Entrant(endpoint, nowNanos);
         entrants.add(entrant);
         return entrant;
     }
 
-    /** Removes the connection to an endpoint, because it was made or failed. Null if there is none. */
+    /**
+     * Removes and returns the entry for an endpoint whose connection has succeeded or failed. Returns null if there is
+     * no such entry.
+     */
     public @Nullable Entrant end(EndpointState endpoint) {
         for (int i = 0; i < entrants.size(); i++) {
             if (entrants.get(i).endpoint.state() == endpoint) {
@@ -65,7 +70,7 @@ public final class ConnectRace {
         return entrants.isEmpty();
     }
 
-    /** The connection that began last; null if there is none. */
+    /** Returns the most recently started connection, or null if there is none. */
     public @Nullable Entrant last() {
         return entrants.isEmpty() ? null : entrants.get(entrants.size() - 1);
     }
@@ -73,7 +78,7 @@ public final class ConnectRace {
     /**
      * Ends the race.
      *
-     * @param keep whether the other connects may go on; see {@link PendingConnection#leave}
+     * @param keep whether the remaining connection attempts may continue; see {@link PendingConnection#leave}
      */
     public void stop(boolean keep) {
         while (!entrants.isEmpty()) {

@@ -12,42 +12,55 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Idle connections of one event loop, by endpoint. Only used on that loop.
+ * Pools the idle connections of one event loop by endpoint. Confined to that event loop.
  *
- * <p>The connection that came last is used first. It is the least likely to be closed by the endpoint, and the others can time out.
+ * <p>Connections are reused in LIFO order. The most recently used connection is the least likely to be closed by the
+ * endpoint, and surplus connections get a chance to time out.
  */
 public final class ConnectionPools<C extends ConnectionPools.Connection> implements Sweepable {
     /**
-     * Idle connections for each endpoint. A thousand clients that get their responses in the same turn of the loop return as many
-     * connections before one of them sends its next request.
+     * The maximum number of idle connections per endpoint. If a thousand responses complete in the same event loop
+     * iteration, a thousand connections are returned before any client sends its next request.
      */
     private static final int MAX_IDLE = 1024;
 
     /**
-     * Pool size from which a request that can use none of the idle connections closes one before it opens its own. Many
-     * servers have only 150 to 200 workers, and each connection occupies one.
+     * Limits the growth of a pool whose connections a request cannot use, for example because they are reserved for
+     * other clients. From this size on, the oldest connection is closed before a new one is opened.
+     *
+     * <p>On many servers, even an idle connection occupies one of only 150 to 200 workers.
      */
     private static final int MAX_PASSED_OVER = 32;
 
     /**
-     * Idle time after which a connection is closed to make room for a new one. A busy client would have reused it
-     * sooner.
+     * If a request cannot use any pooled connection, the oldest one is closed if it has been idle for this long. That
+     * connection may be reserved for another client, but an active client would have reused it by now.
      */
     private static final long REPLACEABLE_NANOS = 1_000_000_000L;
 
-    /** Idle connections for all endpoints together. Each needs a file descriptor here and at the endpoint. */
+    /**
+     * The maximum number of idle connections across all endpoints. Each needs a file descriptor in the proxy and at the
+     * endpoint.
+     */
     private static final int MAX_IDLE_PER_LOOP = 4096;
 
     /**
-     * Idle connections with a {@linkplain Connection#isWide wide} receive buffer. A slow client with many requests would fill all that it finds,
-     * and exceed its share of the kernel's memory.
+     * The maximum number of idle connections with an {@linkplain Connection#isWide enlarged} receive buffer. Without
+     * this limit, a slow client with many requests could be given many of these connections, fill their buffers, and
+     * exceed the per-client limit on kernel memory.
      */
     private static final int MAX_WIDE_PER_LOOP = 8;
 
-    /** Application servers close idle connections after 60 s or more, some after 30 s. This is safely less. */
+    /**
+     * The idle timeout. It is safely below that of application servers, which is usually 60 s or more and sometimes 30
+     * s.
+     */
     public static final long MAX_IDLE_NANOS = 25_000_000_000L;
 
-    /** Connections to close for a {@link BlockedWorkerDetector} between two sweeps, 100 a second. Bounds the cost of a wrong guess. */
+    /**
+     * A {@link BlockedWorkerDetector} may suspect that idle connections are blocking an endpoint. At most this many
+     * suspect connections are closed between two sweeps, which is 100 per second. The limit keeps a false alarm cheap.
+     */
     private static final int MAX_UNWANTED = 25;
 
     private final Loop loop;
@@ -57,34 +70,46 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private int unwanted;
     private int sweepIndex = NOT_SWEPT;
 
-    /** A connection that can wait in a pool. */
+    /** A connection that can be pooled. */
     public interface Connection {
-        /** Whether it is open and nothing has arrived since its last response. Asks the kernel, so call it just before the reuse. */
+        /**
+         * Returns whether the connection is open and has received no data since its last response. This queries the
+         * kernel, so call it just before reuse.
+         */
         boolean isClean();
 
         /**
-         * Returns the only client that may use this connection, to be compared with {@code equals}, or null if any
-         * client may. A connection belongs to the first client that sends a body on it. The proxy cannot tell whether
-         * the endpoint has read the whole body, and any unread rest would become the beginning of the next request.
+         * Returns the client for which this connection is reserved, or null if any client may use it. Compare the
+         * result with {@code equals}.
+         *
+         * <p>Sending a request body reserves the connection, to prevent request smuggling. If the endpoint leaves part
+         * of the body unread, it takes those bytes as the start of the next request. That must not happen to another
+         * client's request.
          */
         @Nullable
         Object owner();
 
-        /** Whether it has had more than one request. */
+        /** Returns whether the connection has carried more than one request. */
         boolean reused();
 
-        /** Whether its receive buffer in the kernel has grown. Must not change while it is idle. */
+        /**
+         * Returns whether the kernel's receive buffer has been enlarged. The result must not change while the
+         * connection is idle.
+         */
         boolean isWide();
 
-        /** Tries to shrink its receive buffer. Returns false if a new connection would serve the next request better. */
+        /**
+         * Tries to shrink the receive buffer to its initial size. Returns false if shrinking it would cost more than
+         * opening a new connection.
+         */
         boolean narrow();
 
         void close();
 
-        /** Bytes of heap that it takes. */
+        /** Returns the connection's heap usage in bytes. */
         int heapBytes();
 
-        /** Since when it has been idle, as {@link System#nanoTime()}. Stored for the pool. */
+        /** Returns the {@link System#nanoTime()} at which the connection became idle, as set by the pool. */
         long idleSinceNanos();
 
         void idleSinceNanos(long nanos);
@@ -95,12 +120,13 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     }
 
     /**
-     * Removes a connection from the pool. A request with a body prefers a connection that its sender owns, and other requests prefer one
-     * without an owner, so that as many connections as possible can serve everybody.
+     * Takes a connection from the pool. A connection becomes reserved for a client once that client sends a request
+     * body on it. To keep reservations few, a request with a body prefers a connection that its client has already
+     * reserved. Other requests prefer an unreserved connection.
      *
      * @param sender identifies the client, as in {@link Connection#owner}
-     * @param maxIdleNanos longest time that it may have been idle
-     * @return null if there is none
+     * @param maxIdleNanos the longest acceptable idle time
+     * @return null if there is no suitable connection
      */
     public @Nullable C take(EndpointState endpoint, Object sender, boolean hasBody, long nowNanos, long maxIdleNanos) {
         List<C> pool = pools.get(endpoint);
@@ -128,8 +154,10 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     }
 
     /**
-     * Whether a request that can use none of the idle connections should close the oldest before it opens its own. Otherwise each client
-     * that sends a body would add a connection, and on many servers each connection occupies a worker.
+     * Returns whether to close the oldest idle connection. Called when a request cannot use any pooled connection.
+     *
+     * <p>Every client that sends a request body reserves a connection for itself. Unless old connections are closed,
+     * the pool grows with each such client. On many servers, each pooled connection occupies a worker.
      */
     private boolean shouldMakeRoom(EndpointState endpoint, List<C> pool, long nowNanos) {
         return pool.size() >= MAX_PASSED_OVER
@@ -147,7 +175,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         return -1;
     }
 
-    /** Adds a connection. If it returns false, the caller closes the connection. */
+    /** Offers a connection to the pool. Returns false if it is rejected, in which case the caller must close it. */
     public boolean offer(EndpointState endpoint, C connection, long nowNanos) {
         List<C> pool = pools.get(endpoint);
         if (pool == null) {
@@ -228,7 +256,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         return bytes;
     }
 
-    /** Does nothing: idle connections don't delay the end. */
+    /** Does nothing, because idle connections do not delay shutdown. */
     @Override
     public void drain() {}
 

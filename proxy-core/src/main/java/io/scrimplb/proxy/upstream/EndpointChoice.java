@@ -10,19 +10,25 @@ import io.scrimplb.proxy.transport.Loop;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses an endpoint for a request. The balancer decides; this class knows when another one, or to wait, is better than its choice. */
+/**
+ * Selects an endpoint for a request. The balancer makes the initial choice, which this class overrides when it is
+ * better to use another endpoint or to wait.
+ */
 public final class EndpointChoice {
-    /** Endpoints to pass over in one choice. If so many let requests wait, the fault is not theirs. */
+    /**
+     * The maximum number of stalled endpoints to skip in one selection. If this many are stalled, the problem is not
+     * with individual endpoints, so looking further would not help.
+     */
     private static final int MAX_PASSED_OVER = 8;
 
     private EndpointChoice() {}
 
     /**
-     * Lets the balancer choose. Passes over endpoints that let requests wait, if another one is as good. Changes nothing but the pick and
-     * the balancer's position.
+     * Asks the balancer for an endpoint, skipping stalled endpoints if an equally suitable alternative exists. Modifies
+     * only the pick and the balancer's position.
      *
-     * @param mayWait whether the request may wait for an endpoint that is only full
-     * @return null if there is none, or if it should wait
+     * @param mayWait whether the request may wait for an endpoint that is healthy but full
+     * @return null if there is no endpoint or the request should wait
      */
     public static @Nullable Endpoint of(Upstream among, Pick pick, boolean mayWait) {
         Endpoint first = among.balancer().pick(pick);
@@ -41,7 +47,8 @@ public final class EndpointChoice {
             other = among.balancer().pick(pick);
         }
         pick.keepTried(tried);
-        // A slow request is no reason to show a client another version.
+        // If clients are split between versions, the alternative must run the same version. A slow endpoint does not
+        // justify showing the client a different version.
         return other != null
                         && other.fit()
                         && (!among.balancer().dividesClients()
@@ -50,7 +57,11 @@ public final class EndpointChoice {
                 : first;
     }
 
-    /** Whether the endpoint is not fit, and a better one is only full, is held or is being checked. */
+    /**
+     * Returns whether the request should wait instead of using {@code found}. This is the case if {@code found} has a
+     * known problem, and a better endpoint is only temporarily unavailable because it is full, paused, asleep or
+     * awaiting its health check.
+     */
     static boolean isWorthWaiting(Upstream among, Pick pick, Endpoint found) {
         if (found.fit()) {
             return false;
@@ -65,7 +76,7 @@ public final class EndpointChoice {
                                         || (one.weight() > 0 && isBeingChecked(among, pick, one))));
     }
 
-    /** Whether an endpoint would take the request if its member did not hold it. */
+    /** Returns whether an endpoint that could serve the request is paused or asleep, and is expected to resume. */
     public static boolean awaitsRelease(Upstream among, Pick pick) {
         for (Endpoint endpoint : among.endpoints()) {
             if (isHeldFor(among, pick, endpoint)) {
@@ -85,7 +96,10 @@ public final class EndpointChoice {
                         : !among.balancer().keepsWaiting(endpoint, pick.nowNanos()));
     }
 
-    /** Whether a request can wait for an endpoint's first health check. It never fails because of that wait. */
+    /**
+     * Returns whether a request can wait for an endpoint's first health check without the risk of timing out or finding
+     * the queue full.
+     */
     private static boolean isBeingChecked(Upstream among, Pick pick, Endpoint endpoint) {
         long patienceNanos = among.limits().maxWait().toNanos() / 2;
         return endpoint.state().health().becameUncheckedAfter(pick.nowNanos() - patienceNanos)
@@ -95,7 +109,8 @@ public final class EndpointChoice {
     }
 
     /**
-     * Whether some endpoints are full, held or out of service, or accepted connections a moment ago and probably restart.
+     * Returns whether an endpoint may become available if the request waits. This is the case if some endpoints are
+     * full, paused, asleep or out of service, or were reachable a moment ago and are probably restarting.
      */
     public static boolean mayHelpToWait(Upstream among, Pick pick, long nowNanos) {
         if (awaitsRelease(among, pick)) {
@@ -112,18 +127,20 @@ public final class EndpointChoice {
                     || endpoint.state().health().hold() == Hold.START_FAILED
                     || otherVersion
                     || (endpoint.weight() == 0 && among.balancer().session(pick) != endpoint)) {
-                // A person or a roll-out decided that, so it does not change in a moment.
+                // Do not wait for this endpoint. An operator or a rollout has put it out of use, which is unlikely to
+                // change soon.
                 unusable++;
             } else if (endpoint.state().health().ejection().mayBeRestarting(nowNanos)) {
                 return true;
             }
         }
-        // If all endpoints wait, it is as if there were none: one that may serve can come at any moment.
+        // Wait if an untried endpoint may still become usable. Also wait if the versions that may serve have no
+        // endpoints at all, because one may appear at any moment.
         return among.endpoints().size() == otherVersions
                 || pick.tried() + unusable < among.endpoints().size();
     }
 
-    /** Whether a new request has to wait, because others wait already for an endpoint that is full. */
+    /** Returns whether a new request must queue behind other requests that are already waiting for a full endpoint. */
     public static boolean mustQueue(Upstream among) {
         return among.isLimited() && !among.balancer().binds() && among.queue().isBusy();
     }

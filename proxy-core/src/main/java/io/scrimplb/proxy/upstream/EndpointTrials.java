@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets what attempts teach about endpoints, and collects the endpoints that have to be tried or judged in the background. Event loops
- * write, one of them reads. Thread-safe.
+ * Records the outcomes of attempts, and collects the endpoints that need to be probed or evaluated in the background.
+ * All event loops add entries, and one event loop consumes them. Thread-safe.
  */
 public final class EndpointTrials {
 
@@ -30,14 +30,14 @@ public final class EndpointTrials {
     private volatile Consumer<Endpoint> sleeperWanted = endpoint -> {};
 
     /**
-     * An endpoint to look at.
+     * An endpoint that is suspected of failing.
      *
-     * @param suspicion {@link EjectionReason#SILENT} if it has to be asked whether it works, or else its errors are compared with
-     *     those of the other endpoints
+     * @param suspicion the suspected fault. For {@link EjectionReason#SILENT}, the endpoint is probed. For any other
+     *     fault, its errors are compared with the other endpoints' errors
      */
     public record Case(Upstream upstream, Endpoint endpoint, EjectionReason suspicion) {}
 
-    /** An attempt has ended without a response. */
+    /** Records an attempt that ended without a response. */
     public void failed(Upstream upstream, Endpoint endpoint, Outcome outcome, long nowNanos) {
         EndpointHealth health = endpoint.state().health();
         if (health.isHeld()) {
@@ -52,7 +52,7 @@ public final class EndpointTrials {
         }
     }
 
-    /** A request has been waiting for a response since its end was sent. */
+    /** Records how long a fully sent request has been waiting for its response. */
     void waiting(Upstream upstream, Endpoint endpoint, long waitedNanos, long nowNanos) {
         EndpointState state = endpoint.state();
         if (hasOthers(upstream)
@@ -64,7 +64,7 @@ public final class EndpointTrials {
     }
 
     /**
-     * A response has begun.
+     * Records the start of a response.
      *
      * @param client the client's address
      */
@@ -78,7 +78,8 @@ public final class EndpointTrials {
         if (status >= SERVER_ERROR && upstream != null && hasOthers(upstream)) {
 
             if (status == UNAVAILABLE) {
-                // It may have restarted between two checks.
+                // A 503 may mean that the application has restarted since its last health check and is not ready yet,
+                // so check it now.
                 health.doubt(nowNanos);
             }
             long responses = endpoint.state().counters().responses();
@@ -93,22 +94,25 @@ public final class EndpointTrials {
         added.run();
     }
 
-    /** @param listener runs on any thread when there is an endpoint to look at; must not block */
+    /** @param listener called on any thread when an endpoint needs to be examined; must not block */
     public void onCase(Runnable listener) {
         added = listener;
     }
 
-    /** Whether there is no endpoint to look at. */
+    /** Returns whether there are no suspected or ejected endpoints. */
     public boolean isEmpty() {
         return open.isEmpty() && ejected.isEmpty();
     }
 
-    /** A single endpoint gets all requests, whatever its answers are. */
+    /**
+     * Returns whether the upstream has several endpoints. A sole endpoint receives all requests regardless of how it
+     * responds.
+     */
     private static boolean hasOthers(Upstream upstream) {
         return upstream.endpoints().size() > 1;
     }
 
-    /** Adds an endpoint that was put aside. */
+    /** Registers an ejected endpoint for background probing. */
     public void eject(Upstream upstream, Endpoint endpoint) {
         ejected.put(endpoint.state(), new Case(upstream, endpoint, EjectionReason.UNREACHABLE));
         added.run();
@@ -117,12 +121,12 @@ public final class EndpointTrials {
         }
     }
 
-    /** @param listener runs on an event loop when an endpoint with a version is put aside */
+    /** @param listener called on an event loop when a versioned endpoint is ejected */
     public void onVersionEjected(Runnable listener) {
         versionEjected = listener;
     }
 
-    /** A request has begun to wait for an endpoint of the upstream. */
+    /** Asks for the upstream's sleeping endpoints to be woken, because a request has started waiting for them. */
     void wanted(Upstream upstream) {
         for (Endpoint endpoint : upstream.endpoints()) {
             if (endpoint.state().health().askToWake()) {
@@ -131,19 +135,22 @@ public final class EndpointTrials {
         }
     }
 
-    /** @param listener runs on an event loop when a request waits for an endpoint that sleeps; must not block */
+    /** @param listener called on an event loop when a request waits for a sleeping endpoint; must not block */
     public void onSleeperWanted(Consumer<Endpoint> listener) {
         sleeperWanted = listener;
     }
 
-    /** Takes the endpoints that have to be asked or judged. */
+    /**
+     * Removes all endpoints from the list of suspected failures, and passes each to {@code action} to be probed or
+     * compared with the other endpoints.
+     */
     public void takeOpen(Consumer<Case> action) {
         for (Case next = open.poll(); next != null; next = open.poll()) {
             action.accept(next);
         }
     }
 
-    /** Calls {@code action} for every endpoint that is still aside, and forgets the others. */
+    /** Calls {@code action} for every endpoint that is still ejected, and stops tracking the others. */
     public void forEachEjected(BiConsumer<Upstream, Endpoint> action) {
         if (ejected.isEmpty()) {
             return;
@@ -155,7 +162,8 @@ public final class EndpointTrials {
             }
             ejected.remove(state);
             if (!state.retired() && state.health().ejection().isEjected()) {
-                // An event loop has put it aside again meanwhile. Without trials it would never come back.
+                // An event loop has ejected the endpoint again in the meantime. Keep tracking it, because it cannot
+                // recover without probes.
                 ejected.put(state, one);
             }
         });

@@ -7,45 +7,49 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one request waits in the {@link RequestQueue} of its application. It may enter several times, if others are quicker at the
- * endpoint that has come. Its time counts from the first. Belongs to one event loop. Used again for the next request.
+ * Tracks one request's wait in the {@link RequestQueue} of its application. A request may re-enter the queue if other
+ * requests take the available endpoint first. Its timeout runs from the first entry. Confined to one event loop.
+ * Instances are reused for the next request.
  */
 final class EndpointWait {
     private final Loop loop;
 
-    /** Who sent the request; null if that is not known. */
+    /** The client's address, or null if unknown. */
     private @Nullable InetAddress client;
 
-    /** The last place in the queue; null if there was no need to wait. */
+    /** The request's most recent queue entry, or null if it has not had to wait. */
     private RequestQueue.@Nullable Waiter place;
 
-    /** When it began to wait for the first time, as {@link System#nanoTime()}. */
+    /** The {@link System#nanoTime()} at which the request first entered the queue. */
     private long sinceNanos;
 
     private boolean hadTurn;
 
-    /** Whether it has waited for a held endpoint. It keeps the wider limits afterwards, while the queue is worked off. */
+    /**
+     * Whether the request has waited for a paused or sleeping endpoint. Such a request gets a longer timeout and a
+     * higher queue limit. These still apply after the endpoint has resumed, because the backlog takes time to clear.
+     */
     private boolean held;
 
     EndpointWait(Loop loop) {
         this.loop = loop;
     }
 
-    /** Sets who sent the request. */
+    /** Sets the client's address. */
     void from(@Nullable InetAddress address) {
         client = address;
     }
 
-    /** An endpoint that would take the request is held. */
+    /** Records that an endpoint that could serve the request is paused or asleep. */
     void held() {
         held = true;
     }
 
     /**
-     * Takes a place in the queue, unless it has one.
+     * Adds the request to the queue, unless it is already queued.
      *
-     * @param wakeUp is called when there may be an endpoint
-     * @return false if enough others wait
+     * @param wakeUp called when an endpoint may have become available
+     * @return false if the queue is full
      */
     boolean enter(Upstream among, Runnable wakeUp) {
         if (isWaiting()) {
@@ -55,7 +59,8 @@ final class EndpointWait {
             sinceNanos = loop.now();
         }
         long sender = client == null ? 0 : ClientAddresses.network(client);
-        // A switch of versions must lose no request, and the confirmation comes soon.
+        // Allow a longer queue if the endpoint is paused or asleep, or if a failover to another version is awaiting
+        // confirmation from the other proxies. These waits are temporary, so requests should not be dropped.
         boolean soon = held || among.balancer().awaitsConfirmation(loop.now());
         int places = Math.max(among.limits().maxWaiting(), soon ? QueueSpec.MAX_HELD : 0);
         RequestQueue.Waiter taken = among.queue().enter(loop, wakeUp, sender, place, places);
@@ -67,18 +72,21 @@ final class EndpointWait {
         return place != null && place.isWaiting();
     }
 
-    /** Whether the request has had its turn in the queue, so that those who wait there don't come first. */
+    /**
+     * Returns whether the request has already waited in the queue until an endpoint was available. Such a request may
+     * go ahead of those that are still queued.
+     */
     boolean hadTurn() {
         return hadTurn;
     }
 
-    /** Whether the time to wait is over, or a request of another client has got the place. */
+    /** Returns whether the wait has timed out or another client's request has displaced this one. */
     boolean isOver(Upstream among) {
         long limitNanos = Math.max(among.limits().maxWait().toNanos(), held ? QueueSpec.MAX_HOLD.toNanos() : 0);
         return place != null && place.isWaiting() && (place.isDisplaced() || loop.now() - sinceNanos >= limitNanos);
     }
 
-    /** Leaves the queue for an endpoint. */
+    /** Leaves the queue because an endpoint is available. */
     void takeTurn() {
         if (place != null) {
             place.leaveServed();
@@ -93,7 +101,7 @@ final class EndpointWait {
         }
     }
 
-    /** Leaves the queue and forgets the request. */
+    /** Leaves the queue and clears all state for the next request. */
     void reset() {
         leave();
         place = null;

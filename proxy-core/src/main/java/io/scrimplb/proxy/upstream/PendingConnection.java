@@ -2,10 +2,13 @@ package io.scrimplb.proxy.upstream;
 
 /** A connection to an endpoint that is being opened for an exchange or a TCP session. */
 public interface PendingConnection {
-    /** Nobody needs it any more. */
+    /** Signals that the connection is no longer needed. */
     void abandon();
 
-    /** Another endpoint was quicker. Connecting may go on, to show whether this one can be reached. */
+    /**
+     * Signals that another endpoint connected first. The attempt may continue in order to find out whether this
+     * endpoint is reachable.
+     */
     default void leave() {
         abandon();
     }

@@ -10,15 +10,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests and TCP sessions of one application that wait until it has an endpoint for them. All event loops and snapshots share it.
- * Thread-safe.
+ * Queues the requests and TCP sessions of one application until an endpoint is available. Shared by all event loops and
+ * snapshots. Thread-safe.
  *
- * <p>Clients take turns, so that one with many requests does not keep the others waiting (start-time fair queueing with equal costs,
- * Goyal, Vin and Cheng, SIGCOMM 1996). The requests of a client go in order of arrival. If the queue is full, a new request gets the last
- * place of the client that has most, if that client still has as many as the other one.
+ * <p>Clients take turns, so that a client with many requests cannot starve the others (start-time fair queueing; Goyal,
+ * Vin and Cheng, SIGCOMM 1996). Each client's requests are served in arrival order.
  *
- * <p>Whoever makes an endpoint available calls {@link #wake}. A call may come too early or get lost. So those who wait also look at every
- * sweep of their event loop.
+ * <p>If a request arrives at a full queue, the client with the most entries loses its newest one to make room. That
+ * client must have at least two more entries than the new request's client; otherwise the new request is rejected.
+ *
+ * <p>Code that makes an endpoint available calls {@link #wake}. A wake-up can be premature or get lost, so queued
+ * requests also check for an endpoint at every sweep of their event loop.
  */
 public final class RequestQueue {
     private final ConcurrentSkipListSet<Waiter> places = new ConcurrentSkipListSet<>();
@@ -26,18 +28,21 @@ public final class RequestQueue {
     private final AtomicInteger count = new AtomicInteger();
     private final AtomicLong arrivals = new AtomicLong();
 
-    /** The latest turn of a request that has got an endpoint. */
+    /**
+     * Clients are served in numbered rounds, with one request per client in each round. This is the number of the
+     * latest round in which a request got an endpoint.
+     */
     private final AtomicLong served = new AtomicLong();
 
     /**
-     * What one client has of the queue.
+     * The queue state of one client.
      *
-     * @param places at least 1
-     * @param turn of its last request
+     * @param places the number of the client's queued requests, at least 1
+     * @param turn the number of the round-robin round in which the client's newest request will be served
      */
     private record Share(int places, long turn) {}
 
-    /** The place of one request or session. Only its event loop calls its methods. */
+    /** The queue entry of one request or session. Its methods must be called on that request's event loop. */
     public static final class Waiter implements Comparable<Waiter> {
         private final RequestQueue queue;
         private final Loop loop;
@@ -62,12 +67,12 @@ public final class RequestQueue {
             return waiting;
         }
 
-        /** Whether a request of another client has got this place. */
+        /** Returns whether another client's request has displaced this entry from the queue. */
         public boolean isDisplaced() {
             return displaced;
         }
 
-        /** Leaves the queue. Does nothing the second time. */
+        /** Leaves the queue. Idempotent. */
         public void leave() {
             if (waiting) {
                 waiting = false;
@@ -76,7 +81,7 @@ public final class RequestQueue {
             }
         }
 
-        /** Leaves the queue, because there is an endpoint. */
+        /** Leaves the queue because an endpoint is available. */
         public void leaveServed() {
             queue.served.accumulateAndGet(turn, Math::max);
             leave();
@@ -99,13 +104,13 @@ public final class RequestQueue {
     }
 
     /**
-     * Adds a request.
+     * Adds a request to the queue.
      *
-     * @param wakeUp is called on the loop when there may be an endpoint, and when the place is lost
-     * @param client identifies who sent the request, see {@link io.scrimplb.proxy.transport.ClientAddresses#network}
-     * @param before the last place of the same request, whose turn it keeps; null for a new request
-     * @param max number of places
-     * @return null if there is no place
+     * @param wakeUp called on the event loop when an endpoint may be available or the request is displaced
+     * @param client identifies the client; see {@link io.scrimplb.proxy.transport.ClientAddresses#network}
+     * @param before the request's previous entry, whose position it keeps, or null for a new request
+     * @param max the capacity of the queue
+     * @return null if the queue is full
      */
     public @Nullable Waiter enter(Loop loop, Runnable wakeUp, long client, @Nullable Waiter before, int max) {
         if (count.incrementAndGet() > max && !displace(client)) {
@@ -136,7 +141,10 @@ public final class RequestQueue {
         return removed;
     }
 
-    /** Takes the last place of the client with most of them, unless the new one would then have more. */
+    /**
+     * Makes room for a request from {@code client} by evicting the newest entry of the client with the most entries.
+     * Returns false, and evicts nothing, if no client has at least two more entries than {@code client}.
+     */
     private boolean displace(long client) {
         Share own = shares.get(client);
         int most = own == null ? 1 : own.places + 1;
@@ -164,12 +172,12 @@ public final class RequestQueue {
         return count.get();
     }
 
-    /** Whether anybody waits. */
+    /** Returns whether any request is queued. */
     public boolean isBusy() {
         return count.get() > 0;
     }
 
-    /** Lets the first ones look for an endpoint, each on its event loop. */
+    /** Wakes the first {@code number} queued requests, so that each looks for an endpoint on its own event loop. */
     public void wake(int number) {
         if (!isBusy()) {
             return;
@@ -192,7 +200,7 @@ public final class RequestQueue {
         if (place.waiting) {
             place.wakeUp.run();
         } else {
-            // It has left meanwhile. The next one takes its turn.
+            // The request has already left the queue, so pass the wake-up on to the next request.
             wake(1);
         }
     }

@@ -3,20 +3,20 @@ package io.scrimplb.proxy.upstream;
 import io.scrimplb.proxy.endpoint.Endpoint;
 
 /**
- * How often a request was sent without an answer. Each time after the first is taken from the application's budget for retries. Belongs to
- * one event loop.
+ * Counts how often a request has been sent without getting a response. Each retry is charged to the application's retry
+ * budget. Confined to one event loop.
  */
 final class RetryState {
-    /** Endpoints that one request is sent to at most. Those that accept no connection don't count. */
+    /** The maximum number of endpoints to which a request is sent. Failed connection attempts do not count. */
     private static final int MAX_SENT = 3;
 
-    /** Endpoints that got the request and did not answer it. */
+    /** The number of endpoints that received the request but did not respond. */
     private int unanswered;
 
-    /** Those after which the budget allowed to send the request again. */
+    /** The number of retries that the retry budget has granted. */
     private int paid;
 
-    /** Whether an endpoint got the request and did not answer it. */
+    /** Returns whether an endpoint received the request but did not respond. */
     boolean isUnanswered() {
         return unanswered > 0;
     }
@@ -26,22 +26,24 @@ final class RetryState {
         return unanswered >= MAX_SENT;
     }
 
-    /** Whether the request may be sent to another endpoint. */
+    /** Returns whether the request may be sent to another endpoint, charging the retry budget if necessary. */
     boolean mayGoOn(Upstream among, long nowNanos) {
         return unanswered == paid || pay(among, unanswered, nowNanos);
     }
 
-    /** Whether the request may be taken back from an endpoint that has not answered yet. Call {@link #failed} if that happens. */
+    /**
+     * Returns whether an attempt that has had no response yet may be abandoned for a retry. Call {@link #failed} if it
+     * is abandoned.
+     */
     boolean mayGiveUp(Upstream among, long nowNanos) {
         return pay(among, unanswered + 1, nowNanos);
     }
 
-    /** An endpoint has not answered. */
+    /** Records that an endpoint did not respond. */
     void failed() {
         unanswered++;
     }
 
-    /** Forgets the request. */
     void reset() {
         unanswered = 0;
         paid = 0;

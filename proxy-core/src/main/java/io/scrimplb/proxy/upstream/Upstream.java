@@ -28,18 +28,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One application in a snapshot: its spec, and what was compiled from the spec. Immutable, except for the {@link State} and the state of
- * its endpoints.
+ * One application in a snapshot, consisting of its spec and the objects compiled from it. Immutable, except for the
+ * {@link State} and the state of its endpoints.
  *
  * @param endpoints the valid endpoints of the spec; may be empty
- * @param balancer the policy in compiled form
- * @param tls null for clear text, and if TLS could not be set up
- * @param filters null for none
- * @param commonCheck the health check of the spec, if it is valid. The unvalidated check in {@link #health} must not be sent
+ * @param balancer the compiled balancing policy
+ * @param tls null for cleartext, or if TLS could not be set up
+ * @param filters null if there are no filters
+ * @param commonCheck the health check of the spec, if it is valid. Use this instead of the check in {@link #health},
+ *     which has not been validated
  * @param checks the health check of each endpoint that has one
- * @param levelsBelow number of load balancers on the longest way to an application; 0 if no endpoint is a child
- * @param substitutes the {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes substitutes} of all endpoints
- * @param problems the parts of the spec that were left out
+ * @param levelsBelow the number of load balancers on the longest path to the application, or 0 if no endpoint is a
+ *     child load balancer
+ * @param substitutes the {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes index and fallback files} of all
+ *     endpoints
+ * @param problems the parts of the spec that were ignored
  */
 public record Upstream(
         UpstreamSpec spec,
@@ -53,7 +56,7 @@ public record Upstream(
         int levelsBelow,
         List<String> substitutes,
         List<SpecProblem> problems) {
-    /** For routes whose requests no application may get. */
+    /** An upstream without endpoints, for routes whose requests must not reach any application. */
     public static final Upstream NOBODY = plain(
             new UpstreamSpec(RouteSpec.NOBODY, BalancePolicy.P2C, List.of()),
             State.create(RouteSpec.NOBODY, 1),
@@ -61,11 +64,11 @@ public record Upstream(
             pick -> null);
 
     /**
-     * What an upstream shares with the upstreams of the same name in earlier and later snapshots.
+     * The state of an upstream that is carried over between snapshots, matched by name.
      *
-     * @param queue the requests that wait
+     * @param queue the requests waiting for an endpoint
      * @param cursor the position of the balancer
-     * @param sinceNanos when the first of these upstreams was compiled, as {@link System#nanoTime()}
+     * @param sinceNanos the {@link System#nanoTime()} at which the upstream was first compiled
      */
     public record State(
             ApplicationCounters counters,
@@ -90,7 +93,7 @@ public record Upstream(
                 spec, state, endpoints, balancer, null, null, Optional.empty(), Map.of(), 0, List.of(), List.of());
     }
 
-    /** The same upstream for a look ahead: its balancer's choices have no influence on real requests. */
+    /** Returns a copy for dry runs. Selections made by the copy's balancer do not affect real requests. */
     public Upstream copy() {
         return new Upstream(
                 spec,
@@ -139,18 +142,23 @@ public record Upstream(
     }
 
     /**
-     * Whether a client may open a raw connection to the application.
+     * Returns whether a client may open a raw connection to the application.
      *
-     * @param client null if it is not known
-     * @param host the name in its TLS handshake; null for none
+     * @param client the client's address, or null if unknown
+     * @param host the server name from the TLS handshake, or null if there is none
      */
     public boolean admits(@Nullable InetAddress client, @Nullable String host) {
         return filters == null || (client != null && filters.admits(client, host == null ? "" : host));
     }
 
     /**
-     * Whether it may serve a request or connection that has waited since an earlier snapshot. Such a request was encoded for the
-     * earlier protocol, and was checked only against the earlier filters, index files and fallbacks.
+     * Returns whether a request or connection that was queued under an {@code earlier} configuration of this upstream
+     * may continue under this one.
+     *
+     * <p>The connection settings must be the same, because the request is already encoded.
+     *
+     * <p>The request has passed only the old access checks. There must therefore be no new filter, index file or
+     * fallback file that would need another check.
      */
     public boolean takesOverFrom(Upstream earlier) {
         return connection().equals(earlier.connection())
@@ -160,8 +168,11 @@ public record Upstream(
     }
 
     /**
-     * Whether a request may end up at a path that {@link #substitutes} does not predict: a child has filters of its own, and the endpoint
-     * for which a request waits may have any substitutes. Where a host has protection, such a request names those that it allows.
+     * Returns whether an endpoint may replace the requested path with one that the proxy cannot predict from {@link
+     * #substitutes}. This is true if an endpoint is a child load balancer, which has its own rewrites, or if no
+     * endpoint is known yet.
+     *
+     * <p>To keep protected paths from being served this way, the proxy lists the permitted paths in a request header.
      */
     public boolean hasUnknownSubstitutes() {
         return levelsBelow > 0 || endpoints.isEmpty();
@@ -172,17 +183,17 @@ public record Upstream(
         return endpoints.stream().anyMatch(Endpoint::mayChangePath);
     }
 
-    /** Whether an endpoint of this application and one of another lead to the same program. */
+    /** Returns whether this upstream and the other upstream have endpoints that are served by the same program. */
     public boolean sharesProgramWith(Upstream other) {
         return endpoints.stream().anyMatch(own -> other.endpoints.stream().anyMatch(own::isSameProgramAs));
     }
 
-    /** Whether an endpoint gets only so many requests at the same time. */
+    /** Returns whether the number of concurrent requests per endpoint is limited. */
     public boolean isLimited() {
         return limits().maxInFlight() != Integer.MAX_VALUE;
     }
 
-    /** Whether the member of an endpoint has failed to wake it. */
+    /** Returns whether a member has failed to start one of the sleeping endpoints. */
     public boolean hasFailedToStart() {
         for (Endpoint endpoint : endpoints) {
             if (endpoint.state().health().hold() == Hold.START_FAILED) {
@@ -192,7 +203,7 @@ public record Upstream(
         return false;
     }
 
-    /** How it is doing now. */
+    /** Returns the current state of the queue and of each endpoint. */
     public UpstreamCondition condition() {
         return new UpstreamCondition(
                 name(),
@@ -207,7 +218,10 @@ public record Upstream(
                         .toList());
     }
 
-    /** What speaks against one of its endpoints now, and since when. One that serves in place of another version does not wait. */
+    /**
+     * Returns the current reasons to avoid an endpoint, each with the time when it arose. {@code WAITING} is omitted if
+     * the endpoint is serving in place of another version.
+     */
     public Map<EndpointFact, Instant> facts(Endpoint endpoint) {
         Map<EndpointFact, Instant> facts = endpoint.state().health().facts();
         if (facts.containsKey(EndpointFact.WAITING) && !balancer.keepsWaiting(endpoint, System.nanoTime())) {
@@ -216,7 +230,7 @@ public record Upstream(
         return facts;
     }
 
-    /** The endpoints whose versions do not wait. */
+    /** Returns the endpoints, excluding those whose version is still waiting to receive traffic. */
     public List<Endpoint> admitted() {
         return balancer.usesVersions()
                 ? endpoints.stream()

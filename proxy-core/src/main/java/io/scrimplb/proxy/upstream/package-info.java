@@ -1,4 +1,6 @@
-/** Applications as the data side sees them, attempts to reach their endpoints, and idle connections to them. */
+/**
+ * The data plane's view of applications, including endpoint selection, retries, request queues and connection pools.
+ */
 @NullMarked
 package io.scrimplb.proxy.upstream;
 

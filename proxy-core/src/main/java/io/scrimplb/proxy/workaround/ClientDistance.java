@@ -13,12 +13,16 @@ package io.scrimplb.proxy.workaround;
  * <p>Times are {@link System#nanoTime()}. Not thread-safe.
  */
 public final class ClientDistance {
-    /** With a shorter round trip, the first window allows more than 250 Mbit/s, and measurements show mostly scheduling. */
+    /**
+     * The round-trip time below which a client counts as near. At such latencies the initial window allows more than
+     * 250 Mbit/s, and measurements mostly reflect scheduling delays.
+     */
     private static final long NEAR_NANOS = 2_000_000;
 
     /**
-     * A busy machine looks like distance, and the shorter the delay, the longer it may do so. A delay counts after (this / delay)
-     * squared rounds: 3 of 50 ms, 19 of 20 ms, or 289 of 5 ms.
+     * Determines how many round trips must be measured before a client counts as distant. The number is (this value /
+     * round-trip time) squared: 3 at 50 ms, 19 at 20 ms, or 289 at 5 ms. Short times need more evidence, because they
+     * may be caused by a busy machine rather than by distance.
      */
     private static final double CERTAIN_NANOS = 85_000_000;
 
@@ -29,16 +33,18 @@ public final class ClientDistance {
     private long roundBeganNanos;
     private long roundBytes;
 
-    /** What the client could still send when the round began; negative before the first one. */
+    /** The client's remaining window at the start of the current round. Negative before the first round. */
     private int creditBytes = -1;
 
     private boolean far;
 
     /**
-     * Data came. A round ends with the first byte that needed a later WINDOW_UPDATE, so it takes at least a round trip.
+     * Records received data, and uses it to measure the client's round-trip time. Each measurement starts by noting the
+     * client's remaining flow-control window, and ends when the first byte beyond that window arrives. The client could
+     * send that byte only after receiving a WINDOW_UPDATE, so the elapsed time is at least one round trip.
      *
-     * @param windowBytes what the client may send after this data
-     * @param roundTripNanos of the connection; 0 if it is not known
+     * @param windowBytes the client's remaining window after this data
+     * @param roundTripNanos the connection's round-trip time, or 0 if unknown
      */
     public void received(int bytes, int windowBytes, long roundTripNanos, long nowNanos) {
         roundBytes += bytes;

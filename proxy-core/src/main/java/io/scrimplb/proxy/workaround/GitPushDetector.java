@@ -4,15 +4,20 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Recognises the first request of a {@code git push} from Debian 12, so that the push can be moved to HTTP/1.1. Over
- * HTTP/2, its libcurl 7.88 sends data twice if the flow-control window is large (see {@link ClientDistance}), and hangs
- * if a small window runs out in the last 2 KiB. No window size avoids both bugs. After the error HTTP_1_1_REQUIRED (RFC
- * 9113, 7), libcurl repeats the request over HTTP/1.1, and sends the push on that connection too.
+ * Recognises the first request of a {@code git push} from Debian 12, so that the proxy can answer with
+ * HTTP_1_1_REQUIRED (RFC 9113, 7). Git then performs the whole push over HTTP/1.1.
  *
- * <p>Remove this class when the long-term support of Debian 12 has ended, or when Debian 12 has a libcurl without these bugs.
+ * <p>This avoids two HTTP/2 bugs in Debian 12's libcurl 7.88. With a large flow-control window, it may send data twice
+ * (see {@link ClientDistance}). With a small one, it hangs if the window runs out in the last 2 KiB.
+ *
+ * <p>Remove this class when the long-term support of Debian 12 has ended, or when Debian 12 has a libcurl without these
+ * bugs.
  */
 public final class GitPushDetector {
-    /** Exactly Debian's. It does not tell the version of libcurl, and not every one is known to fall back. */
+    /**
+     * The user agent of the exact Git version in Debian 12. It stands in for the libcurl version, which Git does not
+     * send. Other versions are not matched, because their libcurl may not fall back to HTTP/1.1 when asked.
+     */
     private static final String AGENT = "git/2.39.5";
 
     private static final String FIRST_TARGET = "/info/refs?service=git-receive-pack";
@@ -20,10 +25,13 @@ public final class GitPushDetector {
     private GitPushDetector() {}
 
     /**
-     * Returns whether a request has to be repeated by HTTP/1.1. That is never so if it comes through a proxy, which does not have the bug
-     * and may not know that error. Thread-safe.
+     * Returns whether a request starts a {@code git push} from Debian 12. Such a client must retry over HTTP/1.1,
+     * because its libcurl has HTTP/2 bugs.
      *
-     * @param fields returns the value of the request's field with a lower-case name, or an empty string if there is none
+     * <p>Always returns false if the request came through another proxy. That proxy does not have the bugs, and may not
+     * understand HTTP_1_1_REQUIRED. Thread-safe.
+     *
+     * @param fields looks up a request header by its lower-case name, and returns an empty string if it is absent
      */
     public static boolean needsHttp1(UnaryOperator<String> fields) {
         return fields.apply("user-agent").equals(AGENT)

@@ -4,15 +4,17 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.ProxyContext;
 
 /**
- * Chooses when a connection of HTTP/2 or HTTP/3 that has to close gets its first GOAWAY. Runs on the connection's event loop.
+ * Decides when to send the first GOAWAY on an HTTP/2 or HTTP/3 connection that has to close. Runs on the connection's
+ * event loop.
  *
- * <p>Chromium fails a request, and does not repeat it, if a GOAWAY arrives after it has chosen the connection and before it has opened
- * the stream. A browser in use is least likely to be there while it waits for its only response, so the GOAWAY goes ahead of such a
- * response. It is sent alone if the client is quiet, or if no such response comes in time.
+ * <p>If a GOAWAY arrives just as Chromium starts a request, that request fails and is not retried. A browser is least
+ * likely to start a request while it waits for its only outstanding response. Browsers therefore get the GOAWAY just
+ * before such a response, or after a timeout if there is none.
  *
- * <p>Other clients of HTTP/2 get it at once. Some, such as that of Java 17, fail every request that a GOAWAY overtakes.
+ * <p>Other HTTP/2 clients get the GOAWAY immediately. The browser timing would harm some of them: the Java 17 client
+ * fails every request whose response follows a GOAWAY.
  *
- * <p>Remove the special timing for browsers when all supported versions of Chromium retry such a request on a new connection.
+ * <p>Remove the browser timing when all supported versions of Chromium retry such a request on a new connection.
  */
 public final class GoAwayTiming {
     private boolean identified;
@@ -20,7 +22,10 @@ public final class GoAwayTiming {
     private boolean waiting;
     private long sinceNanos;
 
-    /** Tells by the first request whether the client is a browser. Without this call it counts as one. */
+    /**
+     * Determines from the first request whether the client is a browser. Until this is called, the client is assumed to
+     * be a browser.
+     */
     public void identify(RequestHead head) {
         if (!identified) {
             identified = true;
@@ -28,18 +33,20 @@ public final class GoAwayTiming {
         }
     }
 
-    /** Whether to send it before the head of a response, given the number of open streams. */
+    /** Returns whether to send the GOAWAY just before a response head, given the number of open streams. */
     public boolean precedesResponse(int streams) {
         return browser && streams == 1;
     }
 
     /**
-     * Whether to send it alone. The wait for a response begins with the first call. Some clients send no request after a GOAWAY, so
-     * a new connection is always given time for its first one.
+     * Returns whether the GOAWAY must be sent now. For browsers, it is held back for a limited time from the first
+     * call, in the hope of sending it just before a response.
      *
-     * @param used whether the connection has had a request
-     * @param idleNanos how long no stream has been open; 0 if one is
-     * @param nowNanos as {@link System#nanoTime()}
+     * <p>A new connection always gets time for its first request, which some clients would not send after a GOAWAY.
+     *
+     * @param used whether the connection has carried a request
+     * @param idleNanos how long the connection has had no open stream, or 0 if a stream is open
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     public boolean isOverdue(ProxyContext context, boolean used, long idleNanos, long nowNanos) {
         if (!used) {

@@ -1,6 +1,6 @@
 /**
- * Workarounds for bugs in single clients. Each class names the client, describes its bug, and states the condition under which the class
- * can be removed. The classes only make decisions; the packages of the protocols act on them.
+ * Workarounds for bugs in specific clients. Each class names the client, describes its bug, and states when the class
+ * can be removed. These classes only make decisions, which the protocol packages carry out.
  */
 @NullMarked
 package io.scrimplb.proxy.workaround;

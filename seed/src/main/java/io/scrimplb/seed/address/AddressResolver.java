@@ -14,19 +14,19 @@ public interface AddressResolver {
     String FORMS = "auto, ipv4, ipv6, interface:NAME, static:ADDR, ec2, dummy";
 
     /**
-     * The current address.
+     * Returns the current address.
      *
-     * @throws AddressException if this machine has no such address at the moment
+     * @throws AddressException if this machine currently has no suitable address
      */
     InetAddress resolve() throws AddressException;
 
-    /** As {@link #parse(String, Environment)}, with the environment of this process. */
+    /** Like {@link #parse(String, Environment)}, using the environment of this process. */
     static AddressResolver parse(String text) throws AddressException {
         return parse(text, Environment.system());
     }
 
     /**
-     * Returns the resolver with this name, in upper or lower case.
+     * Returns the resolver with the given case-insensitive name.
      *
      * @throws AddressException if there is no such resolver
      */

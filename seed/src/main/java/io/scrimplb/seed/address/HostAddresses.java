@@ -30,7 +30,8 @@ import java.util.stream.Stream;
 /** The IP addresses of this machine. Reads the interfaces on every call, which takes well under a millisecond. */
 public final class HostAddresses {
     /**
-     * Documentation addresses. They are on no local network, so the kernel picks the default route. No packet is sent.
+     * A dummy destination for finding the source address of this host's default route. It is reserved for documentation
+     * and is on no local network, so connecting a UDP socket to it selects the default route. No packet is sent.
      */
     private static final String FAR_IPV4 = "192.0.2.1";
 
@@ -43,7 +44,7 @@ public final class HostAddresses {
 
     private HostAddresses() {}
 
-    /** Whether an interface has this address now. True if the system cannot tell. */
+    /** Returns whether a network interface currently has this address. Returns true if that cannot be determined. */
     public static boolean has(InetAddress address) {
         try {
             return NetworkInterface.getByInetAddress(address) != null;
@@ -52,7 +53,7 @@ public final class HostAddresses {
         }
     }
 
-    /** Whether connections to this address stay on this machine. False if the system cannot tell. */
+    /** Returns whether the address belongs to this machine. Returns false if that cannot be determined. */
     public static boolean isLocal(InetAddress address) {
         try {
             return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
@@ -61,7 +62,10 @@ public final class HostAddresses {
         }
     }
 
-    /** Whether other hosts can reach this host at the address: not loopback, link-local or on a virtual bridge. */
+    /**
+     * Returns whether other hosts could reach this host at the address. Loopback, link-local and virtual bridge
+     * addresses are excluded.
+     */
     public static boolean isForOthers(InetAddress address) {
         if (!publishable(address)) {
             return false;
@@ -74,7 +78,7 @@ public final class HostAddresses {
         }
     }
 
-    /** Whether this is the source address of the default route for IPv4 or IPv6. */
+    /** Returns whether this is the source address of the IPv4 or IPv6 default route. */
     public static boolean isDefault(InetAddress address) {
         return Stream.of(StandardProtocolFamily.INET, StandardProtocolFamily.INET6)
                 .anyMatch(family -> defaultRoute(family).filter(address::equals).isPresent());
@@ -121,7 +125,7 @@ public final class HostAddresses {
         }
     }
 
-    /** The source address of the default route, if there is one for this family. */
+    /** Returns the source address of the default route for the address family, if there is one. */
     static Optional<InetAddress> defaultRoute(StandardProtocolFamily family) {
         String far = family == StandardProtocolFamily.INET ? FAR_IPV4 : FAR_IPV6;
         try (DatagramChannel channel = DatagramChannel.open(family)) {
@@ -136,9 +140,7 @@ public final class HostAddresses {
         }
     }
 
-    /**
-     * All addresses of interfaces that are up, in the kernel's order, with those of virtual interfaces last.
-     */
+    /** Returns the addresses of all interfaces that are up, in kernel order but with virtual interfaces last. */
     public static List<InetAddress> all() {
         Map<String, List<InetAddress>> byInterface = new LinkedHashMap<>();
         Set<String> deprecated = deprecatedIpv6();
@@ -158,7 +160,7 @@ public final class HostAddresses {
         try {
             return networkInterface.isUp();
         } catch (SocketException e) {
-            // That of a container which has just ended must not hide the others.
+            // The interface may belong to a container that has just stopped. Skip it and continue with the others.
             return false;
         }
     }
@@ -170,7 +172,10 @@ public final class HostAddresses {
                 .toList();
     }
 
-    /** Such as {@code docker0}: every host with Docker has its 172.17.0.1, and no other host can reach it. */
+    /**
+     * Returns whether the interface is for containers or virtual machines, such as {@code docker0}. Its address, such
+     * as 172.17.0.1, exists on many hosts and is unreachable from outside.
+     */
     static boolean isVirtual(String interfaceName) {
         return VIRTUAL_PREFIXES.stream().anyMatch(interfaceName::startsWith);
     }
@@ -188,7 +193,7 @@ public final class HostAddresses {
         return address instanceof Inet6Address && publishable(address) && !PrivateAddresses.isPrivate(address);
     }
 
-    /** Excludes addresses that other hosts cannot use. */
+    /** Returns false for loopback, link-local, wildcard and multicast addresses, which other hosts cannot use. */
     static boolean publishable(InetAddress address) {
         return !address.isLoopbackAddress()
                 && !address.isLinkLocalAddress()
@@ -205,10 +210,11 @@ public final class HostAddresses {
     }
 
     /**
-     * Orders the addresses of each family so that a virtual IP, which comes and goes, is behind the host's own. Java lists the IPv4 address
-     * that was added last as the first one.
+     * Reorders an interface's addresses so that, within each address family, the host's permanent address comes before
+     * a floating virtual IP. IPv4 addresses are reversed, because Java lists the most recently added one first.
+     * Deprecated IPv6 addresses are moved to the end.
      *
-     * @param deprecated IPv6 addresses that the kernel avoids as a source, as 32 hex digits each
+     * @param deprecated the IPv6 addresses that the kernel avoids as source addresses, as 32 hex digits each
      */
     static List<InetAddress> ownFirst(List<InetAddress> listed, Set<String> deprecated) {
         Deque<InetAddress> ipv4 = new ArrayDeque<>();
@@ -223,7 +229,7 @@ public final class HostAddresses {
                 .toList();
     }
 
-    /** Empty on other systems than Linux. */
+    /** Returns the deprecated IPv6 addresses, or an empty set on systems other than Linux. */
     private static Set<String> deprecatedIpv6() {
         Set<String> deprecated = new HashSet<>();
         try {
@@ -234,7 +240,7 @@ public final class HostAddresses {
                 }
             }
         } catch (IOException | NumberFormatException e) {
-            // The order stays as it is.
+            // Ignore the error. The list of deprecated addresses is used only for sorting.
         }
         return deprecated;
     }
@@ -247,7 +253,8 @@ public final class HostAddresses {
     }
 
     /**
-     * Removes a scope such as {@code %eth0}, which has a meaning only on this machine. Link-local addresses need it.
+     * Removes an IPv6 scope such as {@code %eth0}, which is meaningless on other machines. A link-local address is
+     * returned unchanged, because it is unusable without its scope.
      */
     private static InetAddress withoutScope(InetAddress address) {
         if (address.isLinkLocalAddress()) {

@@ -11,7 +11,9 @@ import java.util.Optional;
 
 /** Reads EC2 instance metadata, version 2. Gets a new token for every call, because calls are rare. Thread-safe. */
 public final class InstanceMetadata {
-    /** The service runs on the host itself, so it answers quickly or not at all. */
+    /**
+     * The request timeout. It is short because the metadata service is local, and answers either quickly or not at all.
+     */
     public static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private static final String DEFAULT_ENDPOINT = "http://169.254.169.254";
@@ -21,7 +23,9 @@ public final class InstanceMetadata {
     private final BoundedHttpClient http;
 
     /**
-     * @param environment for {@code AWS_EC2_METADATA_SERVICE_ENDPOINT} and {@code AWS_EC2_METADATA_DISABLED}
+     * Creates a client.
+     *
+     * @param environment provides {@code AWS_EC2_METADATA_SERVICE_ENDPOINT} and {@code AWS_EC2_METADATA_DISABLED}
      */
     public InstanceMetadata(Environment environment) {
         this(environment, TIMEOUT);
@@ -32,7 +36,7 @@ public final class InstanceMetadata {
         this.http = BoundedHttpClient.direct(timeout);
     }
 
-    /** Whether {@code AWS_EC2_METADATA_DISABLED} is set to true. */
+    /** Returns whether {@code AWS_EC2_METADATA_DISABLED} is set to true. */
     public boolean disabled() {
         return environment
                 .get("AWS_EC2_METADATA_DISABLED")
@@ -41,9 +45,9 @@ public final class InstanceMetadata {
     }
 
     /**
-     * The value at this path below {@code /latest/meta-data/}. Empty if there is none.
+     * Returns the value at the given path under {@code /latest/meta-data/}, or empty if there is none.
      *
-     * @throws IOException if there is no metadata service or it refuses the request; the message is one line
+     * @throws IOException with a one-line message if the metadata service is unavailable or rejects the request
      */
     public Optional<String> get(String path) throws IOException {
         if (disabled()) {

@@ -4,13 +4,13 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.StandardProtocolFamily;
 
-/** Tells private addresses, which cannot be reached from the internet, from public ones. */
+/** Distinguishes private addresses, which are unreachable from the internet, from public addresses. */
 public final class PrivateAddresses {
     private PrivateAddresses() {}
 
     /**
-     * Whether the address is loopback, private (RFC 1918), shared (100.64.0.0/10, RFC 6598), link-local or unique local
-     * (fc00::/7, RFC 4193). The wildcard address is not private.
+     * Returns whether the address is loopback, private (RFC 1918), shared (100.64.0.0/10, RFC 6598), link-local or
+     * unique local (fc00::/7, RFC 4193). The wildcard address is not private.
      */
     public static boolean isPrivate(InetAddress address) {
         if (address.isLoopbackAddress() || address.isLinkLocalAddress()) {
@@ -25,9 +25,9 @@ public final class PrivateAddresses {
     }
 
     /**
-     * The address that the cluster port binds to by default when the cluster has no secret. This is the source address
-     * of the default route if it is private, otherwise the first private address of this machine, otherwise loopback.
-     * Addresses of virtual bridges are tried last.
+     * Returns the default bind address for a cluster without a secret. This is the source address of the default route
+     * if it is private, otherwise this machine's first private address, and otherwise loopback. Addresses of virtual
+     * bridges are tried last.
      */
     public static InetAddress firstPrivate() {
         return HostAddresses.defaultRoute(StandardProtocolFamily.INET)

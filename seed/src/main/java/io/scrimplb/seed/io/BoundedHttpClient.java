@@ -22,11 +22,12 @@ import java.util.function.IntUnaryOperator;
 import javax.net.ssl.SSLContext;
 
 /**
- * The HTTP client of the program. It limits the total time and the size of a response, while the JDK's own timeout ends with the response head.
- * Those from {@link #remote} and {@link #direct} follow no redirect, which could send credentials to another server. Thread-safe.
+ * An HTTP client that limits the total time and size of a response. The JDK's own timeout covers only the response
+ * head. Clients created by {@link #remote} and {@link #direct} do not follow redirects, which could leak credentials to
+ * another server. Thread-safe.
  */
 public final class BoundedHttpClient {
-    /** Longest body that is read. */
+    /** Default maximum size of a response body. */
     public static final int MAX_BYTES = 1 << 20;
 
     /** Default time limit for connecting. */
@@ -38,28 +39,32 @@ public final class BoundedHttpClient {
     private final HttpClient client;
     private final Duration timeout;
 
-    /** @param timeout from the request to the end of the response */
+    /**
+     * Wraps a JDK client.
+     *
+     * @param timeout the time allowed from sending the request to the end of the response
+     */
     public BoundedHttpClient(HttpClient client, Duration timeout) {
         this.client = client;
         this.timeout = timeout;
     }
 
-    /** For other machines, with the default time limits. */
+    /** Creates a client for remote servers with the default timeouts. */
     public static BoundedHttpClient remote() {
         return remote(CONNECT_TIMEOUT, REQUEST_TIMEOUT);
     }
 
-    /** For other machines. Uses the JVM's HTTP proxy if one is set. */
+    /** Creates a client for remote servers. It uses the JVM's HTTP proxy if one is set. */
     public static BoundedHttpClient remote(Duration connectTimeout, Duration timeout) {
         return new BoundedHttpClient(builder(connectTimeout).build(), timeout);
     }
 
-    /** The same with other trusted authorities. */
+    /** Creates a client for remote servers that trusts the CAs in the given TLS context. */
     public static BoundedHttpClient remote(Duration connectTimeout, Duration timeout, SSLContext trust) {
         return new BoundedHttpClient(builder(connectTimeout).sslContext(trust).build(), timeout);
     }
 
-    /** For services on this machine, such as instance metadata. Never uses a proxy. */
+    /** Creates a client for local services such as instance metadata. It never uses a proxy. */
     public static BoundedHttpClient direct(Duration timeout) {
         return new BoundedHttpClient(
                 builder(timeout).proxy(HttpClient.Builder.NO_PROXY).build(), timeout);
@@ -75,10 +80,11 @@ public final class BoundedHttpClient {
     /**
      * A complete response.
      *
-     * @param body at most {@link BoundedHttpClient#MAX_BYTES} + 1 bytes; that many mean that the rest was cut off
+     * @param body at most {@link BoundedHttpClient#MAX_BYTES} + 1 bytes; a body of exactly that length exceeded the
+     *     limit and may be truncated
      */
     public record Reply(int status, HttpHeaders headers, byte[] body) {
-        /** The first header with this name. */
+        /** Returns the first value of the named header. */
         public Optional<String> header(String name) {
             return headers.firstValue(name);
         }
@@ -93,16 +99,21 @@ public final class BoundedHttpClient {
         return send(request, status -> MAX_BYTES + 1);
     }
 
-    /** @param limitBytes how much of the body to read, by the status; 0 does not wait for a body */
+    /**
+     * Sends a request with a custom body limit.
+     *
+     * @param limitBytes maps the response status to the maximum number of body bytes to read; 0 skips the body
+     */
     public Reply send(HttpRequest request, IntUnaryOperator limitBytes) throws IOException {
         HttpResponse<byte[]> response = send(request, limitBytes, (head, body) -> body);
         return new Reply(response.statusCode(), response.headers(), response.body());
     }
 
     /**
-     * The same for a library that needs the JDK's response. After a timeout, the cause of the exception is a {@link TimeoutException}.
+     * Sends a request and returns the JDK's response object, for libraries that need it. On timeout, the cause of the
+     * exception is a {@link TimeoutException}.
      *
-     * @param decoder gets the whole body; must not block
+     * @param decoder converts the complete body; must not block
      */
     public <T> HttpResponse<T> send(
             HttpRequest request, IntUnaryOperator limitBytes, BiFunction<HttpResponse.ResponseInfo, byte[], T> decoder)
@@ -134,7 +145,11 @@ public final class BoundedHttpClient {
         private final CompletableFuture<byte[]> body = new CompletableFuture<>();
         private Flow.@org.jspecify.annotations.Nullable Subscription subscription;
 
-        /** @param errorResponse its status counts even if the body breaks off */
+        /**
+         * Creates a subscriber.
+         *
+         * @param errorResponse whether the response has an error status, in which case an incomplete body is accepted
+         */
         LimitedBody(int limitBytes, boolean errorResponse) {
             this.errorResponse = errorResponse;
             this.limitBytes = limitBytes;

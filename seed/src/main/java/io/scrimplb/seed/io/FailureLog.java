@@ -5,9 +5,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs tasks whose failure must not reach the caller. Logs each kind of failure once, by its class and place. Thread-safe. */
+/**
+ * Runs tasks and logs their failures instead of propagating them. Each kind of failure, identified by exception class
+ * and source location, is logged as an error only once. Thread-safe.
+ */
 public final class FailureLog {
-    /** Kinds that are remembered. Further ones are logged at DEBUG. */
+    /** Maximum number of failure kinds that are tracked. Additional kinds are logged at DEBUG. */
     private static final int MAX_KINDS = 32;
 
     private final Logger log;
@@ -15,18 +18,22 @@ public final class FailureLog {
     private final String name;
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
-    /** @param name begins each line, such as {@code leases} */
+    /**
+     * Creates a failure log.
+     *
+     * @param name the prefix of each log message, such as {@code leases}
+     */
     public FailureLog(String name) {
         this(LoggerFactory.getLogger(FailureLog.class), name);
     }
 
-    /** The same with the logger of the caller. */
+    /** Creates a failure log that writes to the given logger. */
     public FailureLog(Logger log, String name) {
         this.log = log;
         this.name = name;
     }
 
-    /** Returns whether the task has ended normally. */
+    /** Runs a task and returns whether it completed normally. */
     public boolean run(Runnable task) {
         try {
             task.run();

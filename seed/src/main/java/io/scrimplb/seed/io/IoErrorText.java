@@ -17,8 +17,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Explains an I/O error in a few words. Many of the JDK's exceptions have no message, or only a file name, and tell the
- * reason only by the name of their class.
+ * Describes an I/O error in a few words. Many JDK exceptions have no message or only a file name, so the reason is
+ * apparent only from their class.
  */
 public final class IoErrorText {
     /** Ends the search if the causes form a loop. */
@@ -28,7 +28,7 @@ public final class IoErrorText {
 
     private IoErrorText() {}
 
-    /** One line. Names the exception class only if nothing else is known. */
+    /** Returns a one-line description. It includes the exception's class name only if nothing else is known. */
     public static String text(@Nullable Throwable fault) {
         List<Throwable> causes = new ArrayList<>();
         for (Throwable cause = fault; cause != null && causes.size() < MAX_CAUSES; cause = cause.getCause()) {
@@ -37,7 +37,8 @@ public final class IoErrorText {
         if (causes.isEmpty()) {
             return "failed for an unknown reason";
         }
-        // The HTTP client reports an unknown host name as a refused connection with this cause.
+        // Check for an unknown host name first, because the HTTP client wraps it in an exception that looks like a
+        // refused connection.
         if (causes.stream().anyMatch(UnresolvedAddressException.class::isInstance)) {
             return UNKNOWN_HOST;
         }

@@ -5,7 +5,7 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Parses IP addresses without ever asking a name server. */
+/** Parses IP addresses without ever performing a DNS lookup. */
 public final class IpLiteral {
     private static final Pattern IPV4 =
             Pattern.compile("(25[0-5]|2[0-4]\\d|1?\\d?\\d)(\\.(25[0-5]|2[0-4]\\d|1?\\d?\\d)){3}");
@@ -13,21 +13,22 @@ public final class IpLiteral {
 
     private IpLiteral() {}
 
-    /** The address, or empty if the text is not an IP address. An IPv6 address may be in brackets. */
+    /** Parses an IP address, or returns empty if the text is not one. An IPv6 address may be in brackets. */
     public static Optional<InetAddress> parse(String text) {
         String bare = withoutBrackets(text);
         if (!IPV4.matcher(bare).matches() && !IPV6.matcher(bare).matches()) {
             return Optional.empty();
         }
         try {
-            // Without the brackets, Java would ask a name server for a text that starts with a dot.
+            // Put IPv6 text in brackets, so that Java never treats a malformed address as a host name and looks it up
+            // in DNS.
             return Optional.of(InetAddress.getByName(bare.indexOf(':') < 0 ? bare : "[" + bare + "]"));
         } catch (UnknownHostException e) {
             return Optional.empty();
         }
     }
 
-    /** The same text for every spelling of an IPv6 address. Converts a host name to lower case. */
+    /** Returns the canonical form of an IPv6 address, or a host name in lower case. */
     public static String canonical(String text) {
         String bare = withoutBrackets(text.strip());
         return bare.indexOf(':') < 0

@@ -66,15 +66,15 @@ import org.jspecify.annotations.Nullable;
  * Optional} nor sealed types and accepts a document in which required fields are missing.
  */
 public final class JsonBinding {
-    /** The binding for the types that are listed above. */
+    /** The default binding, which supports the types listed in the class documentation. */
     public static final JsonBinding STANDARD = new JsonBinding(Map.of(), false);
 
-    /** On a list, set or map: elements that cannot be read are left out, instead of refusing the whole document. */
+    /** Marks a list, set or map whose invalid elements are skipped instead of failing the whole document. */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.FIELD)
     public @interface SkipInvalid {}
 
-    /** Converts the form in which a value is represented back to the value. */
+    /** Converts a value from its serialized form. */
     @FunctionalInterface
     public interface Reader<F, T> {
         T apply(F form) throws Exception;
@@ -116,12 +116,15 @@ public final class JsonBinding {
         return new JsonBinding(conversions, true);
     }
 
-    /** Returns the object for a record. */
+    /** Converts a record to a JSON object. */
     public ObjectNode toTree(Record value) {
         return (ObjectNode) write(value, value.getClass());
     }
 
-    /** Returns the JSON for a value of a declared type, which matters if that is a sealed interface. */
+    /**
+     * Converts a value to JSON according to its declared type. If that is a sealed interface, a {@code type} field is
+     * added.
+     */
     public <T> JsonNode toTree(T value, Class<T> type) {
         return write(value, type);
     }
@@ -282,7 +285,7 @@ public final class JsonBinding {
                         read(NODES.textNode(field.getKey()), argument(type, 0)),
                         read(field.getValue(), argument(type, 1)));
             } catch (JsonBindingException e) {
-                // The error names the position of the entry, because its key is untrusted text from the document.
+                // Identify the entry in the error by position instead of by key, because the key is untrusted text.
                 if (!skipInvalid) {
                     throw e.withParent("[" + map.size() + "]");
                 }
@@ -303,7 +306,10 @@ public final class JsonBinding {
         return shape.create(values.toArray());
     }
 
-    /** An {@code Optional} record is empty if the object lacks the record's first field. */
+    /**
+     * Reads a record whose fields are inlined in the enclosing object. An {@code Optional} record is empty if its first
+     * field is absent.
+     */
     private Object readUnwrapped(JsonNode object, Type type) {
         boolean absent = rawClass(type) == Optional.class
                 && !object.has(SHAPES.get(rawClass(argument(type, 0)))
@@ -472,7 +478,10 @@ public final class JsonBinding {
         }
     }
 
-    /** A component of a record. It is read through its field, because Java 17 generates a class for each method that reflection calls often. */
+    /**
+     * A component of a record. Its value is read from the field instead of through the accessor method, because Java 17
+     * generates an extra class for each method that is often called by reflection.
+     */
     private record Property(
             String name, Type type, Field field, JsonInclude.Include inclusion, boolean unwrapped, boolean nullable) {
         static Property of(Field field) {

@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Explains a JSON syntax error in one line, in words for users and not for programmers. */
+/** Translates a JSON syntax error into a one-line message for end users. */
 public final class JsonErrorText {
     /** A character in a message of the parser, such as {@code ('}' (code 125))}. */
     private static final String CHARACTER = "Unexpected character \\('(.)' \\(.*?\\)\\)";
@@ -28,7 +28,7 @@ public final class JsonErrorText {
                     "Unexpected close marker '(.)': expected '(.)'" + BRACKET,
                     "expected '$2' to close the bracket at $3:$4, but found '$1'"),
             new Translation("Unexpected close marker '(.)'.*", "there is no opening bracket for '$1'"),
-            // The token is left out, because it may be a secret.
+            // Do not quote the offending word, because it may be a secret.
             new Translation("Unrecognized token.*", "a word has no quotes; put strings in double quotes"),
             new Translation("Non-standard token '(.*?)'.*", "'$1' is not a valid number"),
             new Translation(
@@ -42,14 +42,17 @@ public final class JsonErrorText {
                     "too many keys, values and brackets; shorten the lists to stay within $1"),
             new Translation("Number value length.*", "a number is too long"));
 
-    /** Options of the parser, such as {@code , from `StreamReadConstraints.getMaxNumberLength()`}. */
+    /**
+     * Matches references to Jackson's options in an error message, such as {@code , from
+     * `StreamReadConstraints.getMaxNumberLength()`}. They are removed before the message is shown to users.
+     */
     private static final Pattern OPTION = Pattern.compile("(,? from|:? enable) `[^`]*`( to allow)?");
 
     private JsonErrorText() {}
 
     /**
-     * A message of the parser and its replacement, which may refer to groups of the pattern. Places are
-     * {@code line:column}.
+     * A pattern for a parser message and its replacement, which may refer to the pattern's groups. Positions are
+     * written as {@code line:column}.
      */
     private record Translation(Pattern pattern, String replacement) {
         Translation(String regex, String replacement) {
@@ -57,7 +60,10 @@ public final class JsonErrorText {
         }
     }
 
-    /** The message without the line and column; take those from {@link JsonProcessingException#getLocation()}. */
+    /**
+     * Returns the message without the line and column, which are available from {@link
+     * JsonProcessingException#getLocation()}.
+     */
     public static String text(JsonProcessingException fault) {
         @Nullable String message = fault.getOriginalMessage();
         String line = message == null ? "" : message.lines().findFirst().orElse("");

@@ -19,23 +19,29 @@ import java.util.Iterator;
 import java.util.Map;
 
 /**
- * Reads and writes trees of JSON. Does what Jackson's {@code ObjectMapper} does with them, but without its 300 classes, which
- * would take 2 MB and a tenth of a second of each start. Refuses duplicate names and text after the document. Thread-safe.
+ * Reads and writes JSON trees without Jackson's {@code ObjectMapper}, whose 300 classes would cost 2 MB and a tenth of
+ * a second at startup. Duplicate field names and trailing text are rejected. Thread-safe.
  */
 public final class JsonTrees {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-    /** Jackson allows 1,000, which fill the small stack of a packaged process. */
+    /**
+     * Maximum nesting depth. Jackson's default of 1,000 would overflow the small thread stacks of a packaged process.
+     */
     private static final int MAX_DEPTH = 100;
 
     private final JsonFactory factory;
 
-    /** With Jackson's own limits, except for the depth. */
+    /** Creates an instance with Jackson's default limits and a lower nesting depth. */
     public JsonTrees() {
         this(StreamReadConstraints.builder().maxNestingDepth(MAX_DEPTH).build());
     }
 
-    /** @param limits of the documents that it reads */
+    /**
+     * Creates an instance with custom limits.
+     *
+     * @param limits the limits for parsed documents
+     */
     public JsonTrees(StreamReadConstraints limits) {
         this.factory = JsonFactory.builder()
                 .streamReadConstraints(limits)
@@ -52,7 +58,7 @@ public final class JsonTrees {
         return NODES.arrayNode();
     }
 
-    /** Returns a missing node for an empty document. */
+    /** Parses a document. Returns a missing node if it is empty. */
     public JsonNode readTree(String json) throws JsonProcessingException {
         try (JsonParser parser = factory.createParser(json)) {
             return document(parser);
@@ -63,12 +69,12 @@ public final class JsonTrees {
         }
     }
 
-    /** Returns a missing node for an empty document. */
+    /** Parses a document. Returns a missing node if it is empty. */
     public JsonNode readTree(byte[] json) throws IOException {
         return readTree(json, 0, json.length);
     }
 
-    /** Returns a missing node for an empty document. */
+    /** Parses a document from part of an array. Returns a missing node if it is empty. */
     public JsonNode readTree(byte[] json, int offset, int length) throws IOException {
         try (JsonParser parser = factory.createParser(json, offset, length)) {
             return document(parser);
@@ -87,7 +93,7 @@ public final class JsonTrees {
         return root;
     }
 
-    /** The parser limits the depth. */
+    /** Reads a value recursively. The parser limits the nesting depth. */
     private static JsonNode value(JsonParser parser, JsonToken token) throws IOException {
         return switch (token) {
             case START_OBJECT -> object(parser);
@@ -135,7 +141,10 @@ public final class JsonTrees {
         return text.toString();
     }
 
-    /** As {@link #writeValueAsString}, for trees that this program has built. They can always be written. */
+    /**
+     * Like {@link #writeValueAsString}, but throws no checked exception. Use it for trees that this program has built,
+     * because those are always serializable.
+     */
     public String text(JsonNode tree) {
         try {
             return writeValueAsString(tree);
@@ -144,7 +153,7 @@ public final class JsonTrees {
         }
     }
 
-    /** Writes UTF-8. */
+    /** Serializes a tree as UTF-8. */
     public byte[] writeValueAsBytes(JsonNode tree) throws JsonProcessingException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator generator = factory.createGenerator(bytes)) {

@@ -1,6 +1,4 @@
-/**
- * Input and output that all modules share: JSON, HTTP requests, addresses and the texts of errors.
- */
+/** I/O support shared by all modules: JSON, HTTP requests, IP addresses and error messages. */
 @NullMarked
 package io.scrimplb.seed.io;
 

@@ -26,7 +26,7 @@ import javax.naming.directory.InitialDirContext;
  * hosts file and applies search domains.
  */
 final class DnsLookup {
-    /** The first attempt waits this long, each further one twice as long as the last: 7 s in total. */
+    /** Timeout of the first attempt. It doubles with each retry, for a total of 7 s. */
     private static final Duration INITIAL_TIMEOUT = Duration.ofSeconds(1);
 
     private static final String ATTEMPTS = "3";
@@ -42,22 +42,23 @@ final class DnsLookup {
         this.askSystem = askSystem;
     }
 
-    /** Asks the name servers of this machine, and the operating system. */
+    /** Returns a lookup that uses this machine's name servers and the operating system's resolver. */
     static DnsLookup system() {
         return new DnsLookup("dns:", true, INITIAL_TIMEOUT);
     }
 
-    /** Asks only one name server, {@code host:port}. */
+    /** Returns a lookup that queries only the name server at the given {@code host:port}. */
     static DnsLookup of(String server, Duration initialTimeout) {
         return new DnsLookup("dns://" + server, false, initialTimeout);
     }
 
     /**
-     * The records of one type, each in its text form. Empty if there are none.
+     * Returns the records of the given type in text form, or an empty list if there are none.
      *
-     * @throws NamingException if no name server answers
+     * @throws NamingException if no name server responds
      */
-    // JNDI is banned because directories can return objects. The DNS provider returns only strings and bytes.
+    // JNDI is normally banned because a lookup can return arbitrary Java objects. It is safe here, because the DNS
+    // provider returns only strings and bytes.
     @SuppressWarnings("BanJNDI")
     List<String> records(String name, String type) throws NamingException {
         Hashtable<String, String> settings = new Hashtable<>();
@@ -87,7 +88,7 @@ final class DnsLookup {
         }
     }
 
-    /** The addresses that the operating system finds. Empty if it finds none in time. */
+    /** Resolves a name through the operating system. Returns an empty list on failure or timeout. */
     List<String> systemAddresses(String name) {
         if (!askSystem) {
             return List.of();

@@ -31,7 +31,9 @@ final class DnsSeedProvider implements SeedProvider {
         this.lookup = lookup;
     }
 
-    /** Takes {@code name} and, for its A and AAAA addresses, {@code port}. */
+    /**
+     * Creates the provider from the keys {@code name} and {@code port}. The port applies only to A and AAAA records.
+     */
     static SeedProvider create(ProviderConfig config) throws SeedConfigException {
         String name = config.text("name");
         if (!name.matches("[A-Za-z0-9_]([A-Za-z0-9_.-]*)") || name.length() > MAX_NAME_LENGTH) {
@@ -103,7 +105,7 @@ final class DnsSeedProvider implements SeedProvider {
             }
             String host = fields[3].endsWith(".") ? fields[3].substring(0, fields[3].length() - 1) : fields[3];
             try {
-                // RFC 2782: an empty host means that the service does not exist.
+                // Skip an SRV record whose target is ".", which means that the service is not available (RFC 2782).
                 return host.isEmpty()
                         ? Optional.empty()
                         : Optional.of(new ServiceRecord(

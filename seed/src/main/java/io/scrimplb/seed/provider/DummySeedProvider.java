@@ -4,7 +4,10 @@ import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedProvider;
 import java.util.List;
 
-/** Has no seeds and publishes nothing. For a load balancer whose address is given to the backends by hand. */
+/**
+ * A provider that has no seeds and publishes nothing. It is for load balancers whose address is configured manually on
+ * the backends.
+ */
 final class DummySeedProvider implements SeedProvider {
     @Override
     public String type() {

@@ -31,12 +31,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Keeps the seed object in a file, usually in a folder that several machines share. If the path is a folder, the file
- * is {@value #DEFAULT_NAME} in it. A missing file counts as an object without seeds.
+ * Keeps the seed object in a file, usually in a folder that several machines share. If the configured path is a folder,
+ * the file is named {@value #DEFAULT_NAME}. A missing file counts as an object without seeds.
  *
- * <p>Readers never see a half-written object, because a write replaces the file with a rename. Writers take turns with
- * a lock, and a writer whose copy is outdated gets a conflict, so no entry is lost. On a shared file system without
- * working locks, two writes within the same milliseconds can lose an entry; it returns when its owner publishes again.
+ * <p>Readers never see a half-written object, because a write replaces the file by renaming. A lock serializes the
+ * writers. A write based on outdated content fails with a conflict, so no entry is lost.
+ *
+ * <p>If locks do not work on a shared file system, two writes within milliseconds of each other can lose an entry. The
+ * entry is restored when its owner publishes again.
  */
 final class FileSeedProvider implements SeedProvider, SeedStore {
     static final String DEFAULT_NAME = "scrimplb.json";
@@ -53,7 +55,7 @@ final class FileSeedProvider implements SeedProvider, SeedStore {
         this.lockTimeout = lockTimeout;
     }
 
-    /** Takes {@code path}. */
+    /** Creates the provider from the key {@code path}. */
     static SeedProvider create(ProviderConfig config) throws SeedConfigException {
         String path = config.text("path");
         try {
@@ -116,7 +118,8 @@ final class FileSeedProvider implements SeedProvider, SeedStore {
 
     /** Replaces the file in one step: after a crash it has either the old content or the new one. */
     private static void replace(Path file, byte[] content) throws IOException {
-        // Files.createTempFile would set mode 0600 and lock out the other users of a shared folder.
+        // Name the temporary file ourselves. Files.createTempFile would set mode 0600, so other users of a shared
+        // folder could not read the seeds.
         Path fresh = file.resolveSibling("." + file.getFileName() + "." + UUID.randomUUID() + ".tmp");
         try {
             try (FileChannel out = FileChannel.open(fresh, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW)) {
@@ -140,7 +143,7 @@ final class FileSeedProvider implements SeedProvider, SeedStore {
         }
     }
 
-    /** The file with symbolic links resolved, so that a rename replaces the file and not the link. */
+    /** Returns the seed file with symbolic links resolved, so that a rename replaces the file rather than the link. */
     private Path target() {
         Path file = Files.isDirectory(configured) ? configured.resolve(DEFAULT_NAME) : configured;
         try {

@@ -28,7 +28,9 @@ final class HttpSeedProvider implements SeedProvider, SeedStore {
     private final BoundedHttpClient http = BoundedHttpClient.remote();
 
     /**
-     * @param token sent as {@code Authorization: Bearer}
+     * Creates a provider.
+     *
+     * @param token the token to send as {@code Authorization: Bearer}
      * @param writable whether load balancers may publish their address with PUT
      */
     HttpSeedProvider(URI url, Optional<String> token, boolean writable) {
@@ -37,7 +39,7 @@ final class HttpSeedProvider implements SeedProvider, SeedStore {
         this.writable = writable;
     }
 
-    /** Takes {@code url}, {@code token} and {@code writable}. */
+    /** Creates the provider from the keys {@code url}, {@code token} and {@code writable}. */
     static SeedProvider create(ProviderConfig config) throws SeedConfigException {
         URI url = config.optionalHttpUrl("url").orElseThrow(() -> new SeedConfigException("provider http needs 'url'"));
         Optional<String> token = config.optionalText("token");
@@ -53,7 +55,7 @@ final class HttpSeedProvider implements SeedProvider, SeedStore {
         return "http";
     }
 
-    /** The URL without its query, which may hold a secret. */
+    /** Returns the URL without its query, which may contain a secret. */
     @Override
     public String location() {
         String text = url.toString();
@@ -85,7 +87,8 @@ final class HttpSeedProvider implements SeedProvider, SeedStore {
         if (reply.status() != 200 && reply.status() != 204) {
             throw refused("GET", reply);
         }
-        // A weak ETag never satisfies If-Match (RFC 9110, 13.1.1), so every write would be a conflict.
+        // Ignore a weak ETag. It never satisfies If-Match (RFC 9110, 13.1.1), so every write would fail with a
+        // conflict.
         SeedVersion version = reply.header("ETag")
                 .filter(tag -> !tag.startsWith("W/"))
                 .<SeedVersion>map(SeedVersion.Tagged::new)

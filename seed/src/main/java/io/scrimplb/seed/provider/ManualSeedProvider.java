@@ -17,7 +17,7 @@ final class ManualSeedProvider implements SeedProvider {
         this.seeds = List.copyOf(seeds);
     }
 
-    /** Takes either {@code ip} or {@code addresses}, and a {@code port} for those that name none. */
+    /** Creates the provider from either {@code ip} or {@code addresses}. The key {@code port} sets the default port. */
     static SeedProvider create(ProviderConfig config) throws SeedConfigException {
         int port = config.port("port", Seed.DEFAULT_PORT);
         List<String> addresses = config.texts("addresses");

@@ -11,11 +11,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one writer at a time change a file. Locks a small file beside it, which is never deleted: otherwise two writers
- * could hold locks on two different files with the same name.
+ * Serializes the writers of a file by locking a separate lock file next to it. The lock file is never deleted, because
+ * two writers could then lock different files with the same name.
  */
 final class SeedFileLock implements AutoCloseable {
-    /** A write takes milliseconds, so a process that holds the lock for this long is stuck. */
+    /**
+     * How long to wait for the lock. A write takes milliseconds, so a process that holds the lock for this long is
+     * stuck.
+     */
     static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration PAUSE = Duration.ofMillis(5);
@@ -56,7 +59,8 @@ final class SeedFileLock implements AutoCloseable {
         } catch (java.nio.channels.ClosedChannelException e) {
             throw e;
         } catch (IOException e) {
-            // The file system has no locks. The version check before the rename still finds most conflicts.
+            // Proceed without a lock, because the file system does not support locking. The writer still detects most
+            // conflicts, by checking that the file is unchanged before replacing it.
             return true;
         }
     }

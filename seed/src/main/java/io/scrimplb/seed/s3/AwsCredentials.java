@@ -9,16 +9,16 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Credentials that sign requests.
+ * AWS credentials for signing requests.
  *
- * @param expires when they expire; empty if they do not
- * @param from where they were found, for messages
+ * @param expires the expiry time, if any
+ * @param from the source of the credentials, for use in messages
  */
 record AwsCredentials(
         String accessKey, String secretKey, Optional<String> sessionToken, Optional<Instant> expires, String from) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Credentials that do not expire. */
+    /** Creates credentials that do not expire. */
     static AwsCredentials lasting(String accessKey, String secretKey, Optional<String> sessionToken, String from) {
         return new AwsCredentials(accessKey, secretKey, sessionToken, Optional.empty(), from);
     }

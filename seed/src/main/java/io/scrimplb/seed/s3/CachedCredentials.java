@@ -7,8 +7,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Caches credentials that expire. Renews them shortly before that; if this fails, uses the old ones until they expire.
- * Credentials that do not expire are read each time, so that an edited file takes effect.
+ * Caches temporary credentials and renews them shortly before they expire. If renewal fails, the cached credentials are
+ * used until they expire. Permanent credentials are reread on every call, so that edits to a file take effect.
  */
 final class CachedCredentials implements CredentialsChain.Source {
     /** Amazon provides new credentials at least five minutes before the old ones expire. */

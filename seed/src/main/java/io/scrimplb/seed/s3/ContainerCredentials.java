@@ -13,11 +13,15 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 
-/** Credentials of a container's role on ECS, which sets a relative URI, or EKS, which sets a full URI and a token. */
+/**
+ * Fetches the credentials of a container's role. ECS provides a relative URI for this, and EKS a full URI and a token.
+ */
 final class ContainerCredentials implements CredentialsChain.Source {
     private static final String ECS = "http://169.254.170.2";
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
-    /** Services on the host itself, which may be asked without TLS. The last two are of EKS. */
+    /**
+     * Host-local credential services that may be contacted without TLS. The first belongs to ECS and the others to EKS.
+     */
     private static final Set<String> CLEAR_TEXT_HOSTS =
             Set.of("169.254.170.2", "169.254.170.23", "fd00:ec2:0:0:0:0:0:23");
 

@@ -15,14 +15,14 @@ import java.util.Optional;
 final class CredentialsChain {
     private static final String ROLES = "iam/security-credentials/";
 
-    /** One place for credentials. Thread-safe. May block for a few seconds. */
+    /** A source of credentials. Thread-safe. May block for a few seconds. */
     @FunctionalInterface
     interface Source {
         /**
          * Reads the credentials.
          *
-         * @return empty if this place is not configured
-         * @throws SeedException if it is configured but unusable; the message never contains a secret
+         * @return the credentials, or empty if this source is not configured
+         * @throws SeedException if the source is configured but unusable; the message never contains a secret
          */
         Optional<AwsCredentials> find() throws SeedException;
     }
@@ -38,7 +38,7 @@ final class CredentialsChain {
                 () -> fromInstance(metadata));
     }
 
-    /** As {@link Source#find}. */
+    /** Returns the credentials from the first configured source. See {@link Source#find}. */
     Optional<AwsCredentials> find() throws SeedException {
         for (Source source : sources) {
             Optional<AwsCredentials> found = source.find();
@@ -59,7 +59,7 @@ final class CredentialsChain {
                 value -> AwsCredentials.lasting(key, value, environment.get("AWS_SESSION_TOKEN"), "the environment")));
     }
 
-    /** The credentials of an EC2 instance's role. */
+    /** Returns the credentials of the EC2 instance's role, if it has one. */
     private static Optional<AwsCredentials> fromInstance(InstanceMetadata metadata) throws SeedException {
         if (metadata.disabled()) {
             return Optional.empty();

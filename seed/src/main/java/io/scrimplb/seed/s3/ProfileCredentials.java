@@ -60,7 +60,10 @@ final class ProfileCredentials implements CredentialsChain.Source {
         return environment.get(variable).map(Path::of).orElseGet(() -> Path.of(home, ".aws", name));
     }
 
-    /** The settings of a profile. In the config file, all headings but the default one are {@code [profile NAME]}. */
+    /**
+     * Returns the settings of a profile. In the config file, profiles other than the default have the heading {@code
+     * [profile NAME]}.
+     */
     private static Map<String, String> section(Path file, String profile, boolean configFile) throws SeedException {
         String heading = configFile && !profile.equals("default") ? "profile " + profile : profile;
         Map<String, String> values = new HashMap<>();

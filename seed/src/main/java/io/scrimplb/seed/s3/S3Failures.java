@@ -8,12 +8,15 @@ import java.util.regex.Pattern;
 
 /** Turns error responses of a store into messages that say what to do. */
 final class S3Failures {
-    /** Error documents are short. A pattern avoids the risks of an XML parser. */
+    /**
+     * Extracts the error code from an S3 error response. The responses are short, so a regular expression is enough and
+     * avoids the security risks of an XML parser.
+     */
     private static final Pattern CODE = Pattern.compile("<Code>([A-Za-z0-9_.]{1,80})</Code>");
 
     private S3Failures() {}
 
-    /** The error code of S3, or an empty string. */
+    /** Returns the S3 error code in a response, or an empty string if there is none. */
     static String code(BoundedHttpClient.Reply reply) {
         Matcher matcher = CODE.matcher(new String(reply.body(), StandardCharsets.UTF_8));
         return matcher.find() ? matcher.group(1) : "";

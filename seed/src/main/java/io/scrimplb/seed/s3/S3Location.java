@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  */
 record S3Location(String bucket, String key, String region, URI object) {
     private static final String DEFAULT_KEY = "scrimplb";
-    /** Stores without regions expect this one in the signature. */
+    /** The signing region expected by stores that have no regions. */
     private static final String DEFAULT_REGION = "us-east-1";
 
     private static final Pattern BUCKET = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{1,62}");
@@ -46,7 +46,8 @@ record S3Location(String bucket, String key, String region, URI object) {
             throw new SeedConfigException(
                     "provider s3 needs 'region', such as eu-west-1 (or AWS_REGION in the environment)");
         }
-        // Amazon's wildcard certificate does not cover bucket names with a dot, so they go into the path.
+        // By default, put the bucket name in the URL's path if the endpoint is custom or the name contains a dot. As
+        // part of the host name, a dotted bucket name would not match Amazon's wildcard certificate.
         boolean pathStyle = config.bool("path-style", endpoint.isPresent() || bucket.indexOf('.') >= 0);
         URI base = endpoint.orElseGet(() -> URI.create(
                 "https://s3." + region.get() + ".amazonaws.com" + (region.get().startsWith("cn-") ? ".cn" : "")));

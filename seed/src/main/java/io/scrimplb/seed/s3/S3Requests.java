@@ -15,7 +15,10 @@ import software.amazon.awssdk.identity.spi.AwsSessionCredentialsIdentity;
 
 /** Creates signed requests for the JDK's HTTP client. */
 final class S3Requests {
-    /** The client sets these headers itself, to the values that were signed, and refuses them from callers. */
+    /**
+     * Signed headers that must not be copied into the request. The JDK's HTTP client does not let callers set them, and
+     * adds them itself with the same values.
+     */
     private static final Set<String> SET_BY_CLIENT = Set.of("host", "content-length");
 
     private final AwsV4HttpSigner signer = AwsV4HttpSigner.create();

@@ -22,9 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the seed object in S3 or an S3-compatible store. Writes are conditional on the ETag that was read. If the store
- * answers 501 to such a condition, later writes are unconditional. An entry that is lost to a concurrent write then
- * returns when its owner publishes again.
+ * Keeps the seed object in S3 or an S3-compatible store. A write succeeds only if the object's ETag is unchanged since
+ * it was read.
+ *
+ * <p>If the store does not support this check (status 501), later writes omit it. Concurrent writes can then erase a
+ * load balancer's entry until it next publishes its address.
  */
 public final class S3SeedProvider implements SeedProvider, SeedStore {
     private static final Logger log = LoggerFactory.getLogger(S3SeedProvider.class);
@@ -43,7 +45,10 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
         this.requests = new S3Requests(where.region());
     }
 
-    /** Takes {@code bucket}, {@code region}, {@code key}, {@code endpoint} and {@code path-style}. */
+    /**
+     * Creates the provider from the keys {@code bucket}, {@code region}, {@code key}, {@code endpoint} and {@code
+     * path-style}.
+     */
     public static SeedProvider create(ProviderConfig config) throws SeedConfigException {
         Environment environment = Environment.system();
         return new S3SeedProvider(
@@ -108,14 +113,15 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
         if (reply.status() == 412
                 && version instanceof SeedVersion.Tagged tagged
                 && tagged.tag().startsWith("\"")) {
-            // DigitalOcean Spaces sends the ETag in quotes, but finds it equal only without them.
+            // Retry without the quotes around the ETag. DigitalOcean Spaces sends a quoted ETag, but accepts only the
+            // unquoted value in If-Match.
             BoundedHttpClient.Reply bare =
                     put(body, new SeedVersion.Tagged(tagged.tag().replace("\"", "")), as);
             if (bare.status() / 100 == 2) {
                 return;
             }
         }
-        // 404 after If-Match: the object was deleted since it was read.
+        // Treat NoSuchKey as a conflict too, because it means that the object was deleted after we read it.
         boolean gone = reply.status() == 404 && S3Failures.code(reply).equals("NoSuchKey");
         if (reply.status() == 412 || reply.status() == 409 || gone) {
             throw new SeedConflictException("another member changed " + where + " at the same time");

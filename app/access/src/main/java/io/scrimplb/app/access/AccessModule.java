@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Passwords, forward auth, OpenID Connect, the login of the console, bans, and rate limits over all load balancers. */
+/** Provides password authentication, forward auth, OpenID Connect, console login, bans and cluster-wide rate limits. */
 public final class AccessModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
@@ -78,11 +78,12 @@ public final class AccessModule implements FeatureModule {
         balancer.extend(new BalancerExtension() {
             @Override
             public ProxySpec bind(ProxySpec spec) {
-                // The route of the console may have a login too.
+                // Call console.bind() first. It may add a login rule to the spec, and auth.bind() must see that rule to
+                // create a filter for it.
                 return auth.bind(console.bind(spec));
             }
         });
-        // The logins stop after the proxy, because they are needed for as long as it serves clients.
+        // Stop the console and authentication after the proxy, which uses them until its last client is gone.
         balancer.stopping().after(balancer.proxyShutdown(), console, auth);
     }
 

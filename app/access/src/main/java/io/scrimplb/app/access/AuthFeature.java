@@ -13,14 +13,17 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Loads {@link AuthFilters} with the first spec that needs them. Until then, they have no thread and load no class. Thread-safe. */
+/**
+ * Creates {@link AuthFilters} lazily when a spec first needs them, so that no threads are started or classes loaded
+ * before then. Thread-safe.
+ */
 public final class AuthFeature implements Feature {
 
     private final Supplier<AuthContext> context;
     private volatile @Nullable AuthFilters filters;
     private boolean closed;
 
-    /** @param context is asked once, when the filters are needed */
+    /** @param context called once, when the filters are first needed */
     public AuthFeature(Supplier<AuthContext> context) {
         this.context = context;
     }
@@ -33,7 +36,7 @@ public final class AuthFeature implements Feature {
         });
     }
 
-    /** Replaces what the registry says about {@code auth} by filters that work. */
+    /** Replaces the {@code auth} filter descriptions produced by the registry with executable filters. */
     public synchronized ProxySpec bind(ProxySpec spec) {
         if (filters == null && !closed && spec.upstreams().stream().anyMatch(AuthFeature::isGuarded)) {
             filters = new AuthFilters(context.get());
@@ -42,7 +45,7 @@ public final class AuthFeature implements Feature {
         return loaded == null ? spec : loaded.bind(spec);
     }
 
-    /** Empty after the close. */
+    /** Returns the password checker, or empty if this feature has been closed. */
     public synchronized Optional<Passwords> passwords() {
         if (filters == null && !closed) {
             filters = new AuthFilters(context.get());
@@ -54,7 +57,10 @@ public final class AuthFeature implements Feature {
         return !upstream.filters().isEmpty() && upstream.filters().get(0) instanceof AuthGuardSpec;
     }
 
-    /** Clients are still served, so they still have to log in. */
+    /**
+     * Does nothing. This process keeps serving its remaining clients after handing over to a successor, and must still
+     * authenticate them.
+     */
     @Override
     public void release() {}
 

@@ -18,7 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The login of the console, and its domain. The domain loads no class and has no thread until a spec has its route. Thread-safe. */
+/**
+ * Provides the console login and serves the console on its own domain. The domain support is loaded only once a spec
+ * contains the console's route. Thread-safe.
+ */
 public final class ConsoleFeature implements Feature {
     private final Supplier<Optional<ConsoleConfig>> config;
     private final AccessControl access;
@@ -31,8 +34,8 @@ public final class ConsoleFeature implements Feature {
     private boolean closed;
 
     /**
-     * @param pages asked when all features have opened
-     * @param bindAgain has the present spec bound and applied once more
+     * @param pages supplies the admin pages; not called until all features have been opened
+     * @param bindAgain binds the proxy's current spec again and applies the result
      */
     ConsoleFeature(
             Supplier<LoadBalancerConfig> settings,
@@ -59,16 +62,20 @@ public final class ConsoleFeature implements Feature {
         context.addProblems(() -> config.get().isPresent() && access.keys().isEmpty()
                 ? List.of(AccessProblem.CONSOLE_WITHOUT_SECRET.of())
                 : List.of());
-        // The registry does not know which login the console uses.
+        // Rebuild the console's filters after each configuration reload. Otherwise, a reload that changes only the
+        // console's login settings would leave the old filters in use.
         context.onReload(() -> url.ifPresent(served -> bindAgain.run()));
     }
 
-    /** Makes a link that logs an operator in to the console, once. Empty if the admin address is off. Needs a cluster secret. */
+    /**
+     * Creates a single-use link that logs an operator in to the console. Returns empty if the admin address is
+     * disabled. Requires a cluster secret.
+     */
     public Optional<CompletableFuture<String>> operatorLink() {
         return admin.address().map(sessions::operatorLink);
     }
 
-    /** Makes the route of the console answer, if the spec has it. */
+    /** Attaches the console's filters to its route, if the spec contains that route. */
     synchronized ProxySpec bind(ProxySpec spec) {
         Optional<ConsoleConfig> console = config.get();
         url = console.flatMap(any -> spec.routes().stream()
@@ -85,7 +92,10 @@ public final class ConsoleFeature implements Feature {
         return domain.bind(spec, console.flatMap(ConsoleConfig::login));
     }
 
-    /** Clients are still served. */
+    /**
+     * Does nothing, because this process keeps serving the console to its remaining clients after handing over to a
+     * successor.
+     */
     @Override
     public void release() {}
 

@@ -16,7 +16,7 @@ import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.balancer.OwnNameServers;
 import java.util.List;
 
-/** Automatic certificates. */
+/** Obtains and renews certificates automatically through ACME. */
 public final class AcmeModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
@@ -25,7 +25,8 @@ public final class AcmeModule implements FeatureModule {
 
     @Override
     public void addTo(BalancerCore balancer) {
-        // A reload does not change the section, even if a document turns automatic certificates on after it.
+        // Remember the settings from startup, because changes to the acme section must take effect only after a
+        // restart. The ACME service is created lazily, so it could otherwise pick up values from a reloaded file.
         LoadBalancerConfig started = balancer.settings();
         var acme = new AutomaticCertificates(
                 balancer.config()::tls,
@@ -40,8 +41,8 @@ public final class AcmeModule implements FeatureModule {
         balancer.extend(acme);
         balancer.opening().after(balancer.routing(), acme);
         balancer.add(Feature.onOpen(to -> to.addResources(List.of(CertificateResources.of(acme::service)))));
-        // ACME leaves early, so that the other load balancers take over its orders while this one can still answer
-        // challenges.
+        // Stop the ACME service early during shutdown. Another load balancer then takes over the certificate orders
+        // while this one still answers the CA's validation requests.
         balancer.leaving().before(Features.OTHERS, acme);
     }
 

@@ -18,8 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link AcmeService} from the moment at which the file or {@code defaults/acme} asks for certificates. Until then it has no thread
- * and loads none of its classes. If they are turned off again, the service keeps its certificates and orders none. Thread-safe.
+ * Starts the {@link AcmeService} lazily when the configuration file or {@code defaults/acme} enables automatic
+ * certificates. No threads are started or classes loaded before then. If the feature is disabled again, the service
+ * keeps its certificates but stops ordering. Thread-safe.
  */
 final class AutomaticCertificates implements Feature, BalancerExtension {
     private final Supplier<TlsConfig> tls;
@@ -27,7 +28,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
     private final boolean replacing;
     private final Worker worker = Worker.named("acme-switch");
 
-    /** Guards the hosts. Unlike the lock of this object, nobody holds it while files are read. */
+    /** Guards {@code hosts}. Unlike this object's own lock, it is never held during file I/O. */
     private final Object hostsLock = new Object();
 
     private Map<String, Claims> hosts = Map.of();
@@ -37,9 +38,10 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
     private boolean closed;
 
     /**
-     * @param tls the settings in force; must not block
-     * @param factory makes the {@link AcmeService}. A lambda that names this type would load it
-     * @param replacing whether this process takes the clients of another one
+     * @param tls supplies the current settings; must not block
+     * @param factory creates the {@link AcmeService}. The result type is {@code Feature} so that the JVM does not load
+     *     the service class until it is needed
+     * @param replacing whether this process is taking over the clients of another process
      */
     AutomaticCertificates(Supplier<TlsConfig> tls, Function<TlsConfig, Feature> factory, boolean replacing) {
         this.tls = tls;
@@ -95,7 +97,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
         return tls.get().ordersCertificates();
     }
 
-    /** Empty while no certificates are ordered. */
+    /** Returns the service, or empty while automatic certificates are disabled. */
     Optional<AcmeService> service() {
         return Optional.ofNullable(isOn() ? service : null);
     }
@@ -128,7 +130,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
         return running.notReady();
     }
 
-    /** Another load balancer takes over the orders. */
+    /** Stops the service, so that another load balancer takes over the orders. */
     @Override
     public void leave() {
         close();

@@ -10,7 +10,7 @@ import io.scrimplb.app.core.admin.Resource;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** What operators can do with certificates. Thread-safe. */
+/** The admin API resource that lets operators renew a certificate. Thread-safe. */
 public final class CertificateResources {
     private final Supplier<Optional<AcmeService>> automatic;
 

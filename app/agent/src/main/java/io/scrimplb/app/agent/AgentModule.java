@@ -20,7 +20,7 @@ import io.scrimplb.app.routing.balancer.FeatureModule;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** The applications of this machine: application files, containers, deploys, sleep and announcing. */
+/** Manages the applications on this machine: application files, containers, deploys, sleep and announcements. */
 public final class AgentModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
@@ -71,7 +71,8 @@ public final class AgentModule implements FeatureModule {
         var own = new OwnApplications(balancer);
         HostedApplications hosted = own.hosted();
         balancer.extend(own);
-        // These features have to open after the one that passes announcements to the registry.
+        // Open placements() first. It passes announcements to the registry, and these features announce this machine's
+        // applications.
         for (Feature feature : hosted.features()) {
             balancer.opening().before(balancer.placements(), feature);
         }

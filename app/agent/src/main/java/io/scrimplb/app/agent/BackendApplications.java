@@ -55,7 +55,8 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         }
         backend.add(applications);
         backend.starting().before(Features.OTHERS, applications.hosted.tunnels());
-        // The tunnels connect after the admin address is bound, because they have to know it in order to refuse it.
+        // Start last, so that the admin address is bound before the tunnels connect. The tunnels need that address in
+        // order to block connections to the admin API.
         backend.starting().last(applications);
         backend.leaving().before(backend.cluster(), applications);
     }
@@ -78,7 +79,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         }
     }
 
-    /** The tunnels end last, because they carry the requests for which the announcer waits. */
+    /** Drains the applications and then closes the tunnels, which carry the requests that are being drained. */
     @Override
     public void leave() {
         try {

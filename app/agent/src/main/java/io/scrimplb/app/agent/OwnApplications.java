@@ -27,8 +27,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Brings the applications of a load balancer's own machine to its registry and to the other load balancers. The registry gets them at
- * loopback. The others get them as from a backend, and never learn these addresses. Thread-safe.
+ * Announces the applications on a load balancer's own machine to its registry and to the other load balancers. The
+ * local registry receives their loopback addresses. The other load balancers receive an ordinary backend announcement,
+ * which never contains those addresses. Thread-safe.
  */
 final class OwnApplications implements Announcer.Audience, MembershipEvents, Feature, BalancerExtension {
     private static final String LOOPBACK = "127.0.0.1";
@@ -38,7 +39,10 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     private final ProxyEngine proxy;
     private final HostedApplications hosted;
 
-    /** Only for the log. The load balancer that refuses something lists that itself. */
+    /**
+     * Logs why load balancers reject this machine's applications. The rejections do not appear in this process's
+     * problem list, because the rejecting load balancer already lists them.
+     */
     private final RefusalReports refusals = new RefusalReports();
 
     private volatile boolean hadAny;
@@ -103,7 +107,10 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
         context.addResources(ApplicationResources.of(hosted));
     }
 
-    /** The registry knows where they listen before the first client comes. */
+    /**
+     * Waits for the port probe, so that the registry knows the applications' addresses before the first client
+     * connects.
+     */
     @Override
     public void start() {
         var unused = hosted.announcer().awaitProbe();
@@ -124,12 +131,15 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     public void announce(Announcement announcement, Announcement located) {
         Membership joined = cluster.joined();
         boolean none = announcement.applications().stream().allMatch(Application::isClosed);
-        // Without applications, nobody has to wait for a tunnel.
+        // If this machine has no applications to serve, announce that tunnels are off, so that the other load balancers
+        // do not wait for a tunnel from this machine.
         joined.announce(none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement);
         hadAny = hadAny || !announcement.applications().isEmpty();
-        // A load balancer that stops still serves its last clients.
+        // Update the local registry too, except during shutdown. This load balancer still needs its routes then, to
+        // serve its last clients.
         if (hadAny && !announcement.leaving()) {
-            // With auto, the registry knows that these addresses hold only here.
+            // The local registry gets the applications' loopback addresses. TunnelMode.AUTO tells the registry that the
+            // addresses are valid only on this machine.
             control.announcedOwn(
                     joined.view().self(),
                     located.via(LOOPBACK, located.applications(), TunnelMode.AUTO),

@@ -1,4 +1,7 @@
-/** The applications of this machine: application files, containers, deploys, sleep and announcing. {@link io.scrimplb.app.agent.AgentModule} adds them to the program. */
+/**
+ * Manages the applications on this machine: application files, containers, deploys, sleep and announcements. {@link
+ * io.scrimplb.app.agent.AgentModule} registers these features.
+ */
 @NullMarked
 package io.scrimplb.app.agent;
 

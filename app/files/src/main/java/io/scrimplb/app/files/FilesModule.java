@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Static files and PHP. */
+/** Serves static files and PHP scripts. */
 public final class FilesModule implements FeatureModule, DirectoryServers.Provider {
     @Override
     public DirectoryServers open(Optional<Path> state) {

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link DnsService} if DNS is configured, or from the first heartbeat of a name server on. Until then no class of it is loaded.
- * Thread-safe.
+ * Starts the {@link DnsService} if DNS is configured, or when the first heartbeat from a name server arrives. The
+ * service's classes are not loaded before then. Thread-safe.
  */
 public final class DnsFeature implements Feature, OwnNameServers {
     private static final Logger log = LoggerFactory.getLogger(DnsFeature.class);
@@ -94,7 +94,10 @@ public final class DnsFeature implements Feature, OwnNameServers {
         }
     }
 
-    /** See {@link DnsService#leaveOut}. Works on every load balancer, whether it has the key {@code dns} or not. */
+    /**
+     * Temporarily removes a load balancer from the DNS answers; see {@link DnsService#leaveOut}. Works even if this
+     * load balancer has no {@code dns} section.
+     */
     public void leaveOut(String id, Duration time) {
         activate();
         if (service != null) {
@@ -102,32 +105,44 @@ public final class DnsFeature implements Feature, OwnNameServers {
         }
     }
 
-    /** See {@link DnsService#challenges}. Works on every load balancer, but not before {@link #start}. */
+    /**
+     * Returns the store for ACME challenge records; see {@link DnsService#challenges}. Works on every load balancer,
+     * but not before {@link #start}.
+     */
     @Override
     public TxtStore challenges() {
         activate();
         return Objects.requireNonNull(service).challenges();
     }
 
-    /** Whether this member can serve all that comes to its address. One that only answers queries need not reach any application. */
+    /**
+     * Returns whether this member can serve all traffic sent to its address. A DNS-only member does not need to reach
+     * any application.
+     */
     public boolean canServe() {
         boolean onlyDns = dns.server().isPresent() && !dns.handOut();
         return (onlyDns || ready.getAsBoolean()) && (service == null || service.canAnswer());
     }
 
-    /** Whether the name server has opened its port, or there is none. */
+    /** Returns true if the name server has opened its port or no name server is configured. */
     public boolean isOpen() {
         return service == null || service.isOpen();
     }
 
-    /** Answers at addresses that the host has just got. Blocks briefly. */
+    /** Starts answering queries on newly added host addresses. Blocks briefly. */
     public void addressesChanged() {
         if (service != null) {
             service.addressesChanged();
         }
     }
 
-    /** Leaves the DNS answers. Has to come while the load balancer is still ready, or it would not wait for resolvers. */
+    /**
+     * Removes this load balancer from the DNS answers, and computes how long resolvers may still have its address
+     * cached.
+     *
+     * <p>Call this before the load balancer reports itself as not ready. After that, it is assumed to be out of DNS
+     * already, and shutdown would not wait for the caches to expire.
+     */
     @Override
     public void leave() {
         Duration wait = service == null ? Duration.ZERO : service.leave();
@@ -147,11 +162,15 @@ public final class DnsFeature implements Feature, OwnNameServers {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        // Outside the cluster it would take the others for dead.
+        // Stop updating the DNS answers before this process leaves the cluster. After leaving, it receives no
+        // heartbeats and would consider all other load balancers dead.
         detach(false);
     }
 
-    /** Keeps the place in the answers for the process that replaces this one. Answers queries until {@link #close}. */
+    /**
+     * Prepares for a replacement process to take over. This load balancer's addresses stay in the DNS answers, because
+     * the new process will serve them. Queries are still answered until {@link #close}.
+     */
     @Override
     public void release() {
         detach(true);

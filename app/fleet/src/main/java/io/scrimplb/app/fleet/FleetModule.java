@@ -28,7 +28,10 @@ import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** What larger installations need: DNS, a virtual IP, trees of load balancers, the orchestrator and PostgreSQL. */
+/**
+ * Provides the features for larger installations: DNS, a virtual IP, load balancer trees, the orchestrator and
+ * PostgreSQL storage.
+ */
 public final class FleetModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
@@ -70,11 +73,11 @@ public final class FleetModule implements FeatureModule {
 
         balancer.starting().before(balancer.readiness(), orchestrator);
         balancer.leaving().first(orchestrator);
-        // DNS leaves before readiness ends, because the time to wait for resolvers can only be computed while this load
-        // balancer is still ready.
+        // On shutdown, leave DNS first and report "not ready" second. In the opposite order, the DNS feature would
+        // assume that the address was already unlisted, and would not wait for resolver caches to expire.
         balancer.leaving().before(balancer.readiness(), dns);
         balancer.leaving().after(balancer.readiness(), virtualIp, Feature.onLeave(dns::awaitResolvers), tree);
-        // The place in DNS and the virtual IP are passed on while the load balancer is still ready.
+        // Hand over the DNS entry and the virtual IP while the load balancer is still ready.
         balancer.stopping().first(orchestrator, dns, virtualIp);
     }
 

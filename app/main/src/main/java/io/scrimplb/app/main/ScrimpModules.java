@@ -15,7 +15,7 @@ import java.util.List;
 
 /** The feature modules of the program. To add or remove one, change this list and {@code app/features/pom.xml}. */
 public final class ScrimpModules {
-    /** In the order in which they are added to a role, and in which their keys are listed. */
+    /** All modules, in the order in which they are added to a role and their configuration keys are listed. */
     public static final List<FeatureModule> ALL = List.of(
             new AgentModule(),
             new AcmeModule(),
@@ -26,7 +26,7 @@ public final class ScrimpModules {
 
     private ScrimpModules() {}
 
-    /** All keys of the configuration file. */
+    /** Returns the configuration schema, including the sections of all modules. */
     public static ConfigSchema schema() {
         List<ConfigSection> sections = new ArrayList<>();
         for (FeatureModule module : ALL) {
@@ -35,7 +35,7 @@ public final class ScrimpModules {
         return new ConfigSchema(sections);
     }
 
-    /** The module that serves directories. Without one, only Unix sockets can be served. */
+    /** Returns the module that serves directories. If there is no such module, only Unix sockets can be served. */
     public static DirectoryServers.Provider directoryServers() {
         for (FeatureModule module : ALL) {
             if (module instanceof DirectoryServers.Provider provider) {

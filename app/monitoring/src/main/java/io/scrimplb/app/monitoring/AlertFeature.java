@@ -17,7 +17,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs {@link Alerts} while the configuration has a webhook. Without one, they have no thread and load no class. Thread-safe. */
+/**
+ * Runs {@link Alerts} while at least one webhook is configured. Without a webhook, no thread is started and the alert
+ * classes are not loaded. Thread-safe.
+ */
 public final class AlertFeature implements Feature {
     private final Supplier<AlertConfig> config;
 
@@ -27,7 +30,7 @@ public final class AlertFeature implements Feature {
     private boolean running;
     private @Nullable SavedState file;
 
-    /** The parameters are those of {@link Alerts}. */
+    /** See {@link Alerts} for a description of the parameters. */
     public AlertFeature(
             Supplier<Optional<AdminStatus>> status,
             Supplier<AlertConfig> config,
@@ -54,7 +57,8 @@ public final class AlertFeature implements Feature {
 
         context.onReload(this::update);
         context.addProblems(() -> {
-            // A method reference would load the class.
+            // Avoid Alerts::problems here. A method reference would load the Alerts class even when alerts are not
+            // configured.
             Optional<Alerts> current = alerts;
             return current.isEmpty() ? List.of() : current.get().problems();
         });

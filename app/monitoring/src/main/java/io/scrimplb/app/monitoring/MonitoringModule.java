@@ -65,7 +65,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Shows what a load balancer does: metrics, the access log, history, events, alerts, the doctor and the console. */
+/** Provides the monitoring features: metrics, the access log, history, events, alerts, the doctor and the console. */
 public final class MonitoringModule implements FeatureModule {
     public static final Descriptor LEASES =
             new Descriptor("scrimp_leases", "Applications that were announced with a lease.");

@@ -18,11 +18,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Tells the other load balancers about backends that have left the cluster while their applications still serve. One that joins later would
- * otherwise answer 404 for these applications, or know only a version that has to wait. Thread-safe.
+ * Tells the other load balancers about backends that have left the cluster but whose applications still serve requests.
+ * Thread-safe.
+ *
+ * <p>A load balancer that joins later never hears from such a backend. Without this class, it would return 404 for
+ * those applications, or know only a version that has not been rolled out yet.
  */
 public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
-    /** A message may be lost, and a backend may die just before a load balancer has asked it. */
+    /**
+     * Interval at which the list of absent backends is replicated again. Sending the list once is not enough: a message
+     * may be lost, or a backend may die just before a new load balancer asks that backend for its announcement.
+     */
     private static final Duration REPEAT = Duration.ofSeconds(5);
 
     private final RegistryAccess control;
@@ -30,11 +36,12 @@ public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
     private final ReplicatedTable<SavedBackend> table;
     private final Worker worker;
 
-    /** @param codec that of {@link SavedBackends#codec} */
+    /** @param codec the codec returned by {@link SavedBackends#codec} */
     public AwayBackends(
             RegistryAccess control, Peers peers, Roster roster, Codec<List<SavedBackend>> codec, Worker worker) {
         this.control = control;
-        // A backend that is away changes only when another load balancer has proved its address.
+        // Detect changes to an entry by hashing only the backend's address. Nothing else changes while a backend is
+        // away, but the address can, when another load balancer verifies it.
         this.definition = TableDefinition.of(
                         "away-backends",
                         codec,

@@ -37,8 +37,12 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class ClosedPathService implements Feature, TableStorage<ClosedPath> {
     /**
-     * An entry that has lost is not fetched again while the peer's table is unchanged, because merging it would bring
-     * back rivals that have been settled here. Unlike {@link Codec#of}, the lambdas load the binding only on first use.
+     * Defines the table that replicates {@code ClosedPath} entries between load balancers.
+     *
+     * <p>Entries are fetched from a peer again only after its table has changed. Otherwise, an entry discarded here to
+     * resolve a conflict would keep coming back from peers that still have it.
+     *
+     * <p>The codec uses lambdas instead of {@link Codec#of}, so that the JSON binding is loaded only on first use.
      */
     private static final TableDefinition<ClosedPath> DEFINITION = TableDefinition.of(
                     "closed-paths",
@@ -56,9 +60,9 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
     /**
-     * An entry as it is written to the file and to messages.
+     * The serialized form of an entry, used in the file and in messages.
      *
-     * @param rights empty if they are unlimited
+     * @param rights the rights of the entry's owner, or empty if they are unlimited
      */
     private record Line(
             String name,
@@ -106,12 +110,15 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     private final ReplicatedTable<ClosedPath> table;
     private volatile List<Shard<ClosedPath>> snapshot = DEFINITION.snapshot(List.of());
 
-    // Only for the control thread, once it runs.
+    // Once the control loop has started, these fields are accessed only on the control thread.
     private List<ClosedPath> saved = List.of();
     private List<ClosedPath> shared = List.of();
     private boolean publishing;
 
-    /** @param registry used directly only before the control loop starts, and on the control thread */
+    /**
+     * @param registry the registry. Once the control loop has started, it is accessed directly only on the control
+     *     thread
+     */
     public ClosedPathService(
             RegistryAccess control, Registry registry, Peers peers, Roster roster, SavedStates files, Worker worker) {
         this.control = control;
@@ -134,8 +141,9 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     }
 
     /**
-     * Records the protected paths of the saved backends if no closed paths are known, as in a state directory written
-     * by an older version. Call it after {@link #open} and before the control loop starts.
+     * Migrates a state directory from an older version, which did not store closed paths. If no closed paths are known,
+     * they are derived from the protected paths of the saved backends. Call this method after {@link #open} and before
+     * the control loop starts.
      */
     public void takeOver(RegistryPolicy policy, SavedBackends backends) {
         if (registry.closedPaths().isEmpty()) {

@@ -20,14 +20,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Says why endpoints do not work, and what helps. Stateless. */
+/** Builds the problem reports that explain why an endpoint is failing and how to fix it. Stateless. */
 public final class EndpointProblems {
-    /** The parameter with which each cause names its endpoint. It is an address until the label is known. */
+    /**
+     * Name of the problem parameter that identifies the endpoint. The value is initially the endpoint's address, and is
+     * replaced once the endpoint's display name is known.
+     */
     public static final String ENDPOINT = "endpoint";
 
     private EndpointProblems() {}
 
-    /** What the proxy has found, by the application, a blank, and the address. */
+    /** Returns the endpoint failures that the proxy has detected, keyed by {@code "application address"}. */
     public static Map<String, Problem> causes(ProxyEngine proxy) {
         Map<String, Problem> causes = causes(proxy.refusedEndpoints(), proxy.failing(), proxy.unhealthy());
         proxy.failedToStart()
@@ -54,7 +57,10 @@ public final class EndpointProblems {
                 .withKey(endpoint.shown());
     }
 
-    /** A later cause says more than an earlier one. */
+    /**
+     * Combines the failures into one cause per endpoint. Causes that are added later are more specific and replace
+     * earlier causes.
+     */
     static Map<String, Problem> causes(
             Map<String, Set<String>> refused, List<FailingEndpoint> failing, List<UnhealthyEndpoint> unhealthy) {
         Map<String, Problem> causes = new HashMap<>();
@@ -74,9 +80,9 @@ public final class EndpointProblems {
     }
 
     /**
-     * The cause for what a {@link PortWatch} has found.
+     * Returns the problem for an unresponsive port that a {@link PortWatch} has detected.
      *
-     * @param here whether the application runs on the machine that has looked
+     * @param here whether the application runs on the machine that probed the port
      */
     public static Problem cause(
             String application, String label, PortWatch.Silence silence, InetSocketAddress address, boolean here) {
@@ -97,7 +103,8 @@ public final class EndpointProblems {
     public static Problem unreachable(
             String application, String label, InetSocketAddress address, boolean here, boolean refused) {
         InetAddress host = address.getAddress();
-        // A tunnel and this machine find an application at loopback too.
+        // For a local or tunneled application, simply report a closed port. Listening only on loopback cannot be the
+        // cause, as it can for a remote application.
         if (here || TunnelAddress.is(host) || PortWatch.isLocal(host)) {
             return RoutingProblem.PORT_CLOSED.about(application, label);
         }
@@ -117,12 +124,12 @@ public final class EndpointProblems {
                 .anyMatch(cause::is);
     }
 
-    /** Returns the wording of one of the {@link #reasons} for a UDP application. */
+    /** Rewords a reason returned by {@link #reasons} for a UDP application. */
     public static String ofUdp(String reason) {
         return reason.equals(EjectionReason.UNREACHABLE.description()) ? "takes no datagrams" : reason;
     }
 
-    /** Why endpoints are ejected or unhealthy, by their application, a blank, and their address. */
+    /** Returns the reasons why endpoints are ejected or unhealthy, keyed by {@code "application address"}. */
     public static Map<String, String> reasons(ProxyEngine proxy) {
         Map<String, String> reasons = new HashMap<>();
         for (FailingEndpoint one : proxy.failing()) {

@@ -16,9 +16,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
-/** Answers members that ask what this load balancer does with an application, as {@code scrimp add} and {@code scrimp remove} do. Thread-safe. */
+/**
+ * Answers inquiries from members about how this load balancer routes an application. {@code scrimp add} and {@code
+ * scrimp remove} send such inquiries. Thread-safe.
+ */
 public final class PlacementAnswers implements MembershipEvents {
-    /** Members whose question waits for the control thread. Each can have 60 kB, and a token can bring many members. */
+    /**
+     * Maximum number of members that may have an inquiry queued for the control thread. The limit bounds memory use: an
+     * inquiry can be 60 kB, and the holder of a single join token can start many members.
+     */
     private static final int MAX_WAITING = 32;
 
     private static final String FAILED =
@@ -29,14 +35,17 @@ public final class PlacementAnswers implements MembershipEvents {
     private final ClosedPathService closedPaths;
     private final BiConsumer<String, Placement> answers;
 
-    /** @param answers gets an answer for a member's id; must not block */
+    /** @param answers sends an answer to the member with the given ID; must not block */
     public PlacementAnswers(ControlLoop control, ClosedPathService closedPaths, BiConsumer<String, Placement> answers) {
         this.closedPaths = closedPaths;
         this.control = control;
         this.answers = answers;
     }
 
-    /** Stays silent while the proxy is behind the registry, or too many ask. The member asks again. */
+    /**
+     * Answers an inquiry, unless the proxy has not caught up with the registry or too many inquiries are queued. The
+     * member retries if it gets no answer.
+     */
     @Override
     public void inquired(Member member, Inquiry inquiry) {
         if ((member.role() == Role.BACKEND && waiting.size() >= MAX_WAITING) || !waiting.add(member.id())) {
@@ -57,8 +66,10 @@ public final class PlacementAnswers implements MembershipEvents {
     }
 
     /**
-     * Handles {@code scrimp remove} for closed paths. The member stays in {@code waiting} until the change is on disk,
-     * so that repeating its question does not produce a premature answer.
+     * Handles a {@code scrimp remove} request to unblock the paths of an application.
+     *
+     * <p>Until the change is on disk, the requesting member stays in {@code waiting} and its retries are ignored. A
+     * retry would find the paths already unblocked in memory and report success too early.
      */
     private void reopen(Registry registry, Member member, Inquiry inquiry) {
         Optional<List<ClosedPath>> removals = registry.removals(member, inquiry.application());

@@ -35,22 +35,22 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class SavedBackends {
-    /** An older file is not used: addresses in it may belong to other machines by now. */
+    /** Maximum age of the file. An older file is ignored because its addresses may now belong to other machines. */
     static final Duration MAX_AGE = Duration.ofHours(1);
 
     /**
-     * A backend that was not seen for longer is not used, however often the file was written since. The same time as without
-     * a restart.
+     * A backend that has not been seen for this long is ignored, even if the file was written more recently. The
+     * running registry applies the same limit.
      */
     static final Duration MAX_UNSEEN = RegistryPolicy.Retention.defaults().away();
 
     /** Minimum time between two writes. */
     private static final Duration PAUSE = Duration.ofSeconds(2);
 
-    /** Time after which an unchanged table is written again with a new date. */
+    /** Interval at which an unchanged table is rewritten to update its timestamp. */
     private static final Duration REFRESH = Duration.ofMinutes(5);
 
-    /** Maximum characters of the file; backends that do not fit are left out. */
+    /** Maximum size of the file in characters. Backends that do not fit are omitted. */
     private static final int MAX_CHARS = 3 << 20;
 
     private static final JsonBinding BINDING = JsonBinding.STANDARD.withZeroForAbsent();
@@ -60,8 +60,8 @@ public final class SavedBackends {
 
     /**
      * @param lastSeen null if the backend was in the cluster when the document was written
-     * @param told its announcement, as one load balancer relays it to another
-     * @param own marks the load balancer's own applications, which older files contain
+     * @param told the backend's announcement, in the format that load balancers use to relay announcements
+     * @param own whether the entry holds the load balancer's own applications; only older files contain such entries
      */
     private record Entry(
             @Nullable Instant lastSeen,
@@ -77,12 +77,15 @@ public final class SavedBackends {
     private final WireCodec codec = new WireCodec();
     private final JsonTrees mapper = new JsonTrees();
 
-    /** Null before the first call of {@link #keep}; until then the file of the earlier run stays. */
+    /**
+     * The most recent list passed to {@link #keep}, or null before the first call. While it is null, the file from the
+     * previous run is left untouched.
+     */
     private @Nullable List<SavedBackend> latest;
 
     private volatile boolean wereNone;
 
-    /** @param cluster identifies the cluster; backends of another one are not read */
+    /** @param cluster identifies the cluster; backends saved for a different cluster are ignored */
     public SavedBackends(SavedStates files, ClusterMark cluster, Clock clock) {
         this.file =
                 files.file("backends.json", "after a restart, clients will have to wait until the backends respond");
@@ -90,12 +93,15 @@ public final class SavedBackends {
         this.clock = clock;
     }
 
-    /** The backends that an earlier run wrote, unless they are too old. */
+    /** Returns the backends saved by a previous run, except backends that have expired. */
     public List<SavedBackend> read() {
         return file.read(this::parse).orElse(List.of());
     }
 
-    /** All backends that an earlier run wrote, however old. In the file of an older version, these include the load balancer itself. */
+    /**
+     * Returns all backends saved by a previous run, regardless of age. If an older version wrote the file, the result
+     * includes the load balancer itself.
+     */
     public List<SavedBackend> readAll() {
         return file.read(text -> {
                     List<SavedBackend> all = new ArrayList<>();
@@ -108,7 +114,10 @@ public final class SavedBackends {
                 .orElse(List.of());
     }
 
-    /** The same form for messages. The clock of the sender may be wrong, so only the ages of its dates count. */
+    /**
+     * Returns a codec that uses the file format for cluster messages. The sender's clock may be wrong, so timestamps
+     * are interpreted relative to the time at which the message was written.
+     */
     public Codec<List<SavedBackend>> codec() {
         return new Codec<>(known -> text(known, clock.instant()), text -> {
             Document document = BINDING.fromText(text, Document.class);
@@ -116,12 +125,12 @@ public final class SavedBackends {
         });
     }
 
-    /** Whether {@link #read} has found that the earlier run knew no backend, however long ago. */
+    /** Returns whether the file loaded by {@link #read} listed no backends, regardless of the file's age. */
     public boolean wereNone() {
         return wereNone;
     }
 
-    /** Takes what is known now. Returns at once. */
+    /** Schedules the given backends to be saved. Does not block. */
     public synchronized void keep(List<SavedBackend> known) {
         if (latest == null) {
             file.refreshEvery(REFRESH);
@@ -135,7 +144,8 @@ public final class SavedBackends {
     private String text(List<SavedBackend> known, Instant now) {
         List<Entry> entries = new ArrayList<>();
         int room = MAX_CHARS;
-        // Members with join tokens must not take the room of others.
+        // Write fully trusted backends first. The file size is limited, and backends with restricted join tokens must
+        // not be able to use up the space.
         List<SavedBackend> trustedFirst = known.stream()
                 .sorted(Comparator.comparing(
                         backend -> !backend.facts().claims().unlimited()))
@@ -172,7 +182,7 @@ public final class SavedBackends {
                 .toList();
     }
 
-    /** @param shift is added to the dates in the document */
+    /** @param shift the offset to add to the timestamps in the document */
     private List<SavedBackend> backends(Document document, Duration shift) {
         List<SavedBackend> known = new ArrayList<>();
         for (Entry entry : document.backends()) {

@@ -34,48 +34,51 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The applications that no member announces. Their host names are looked up regularly, on a
- * separate thread.
+ * Manages the applications that are configured statically instead of being announced by a member. Their host names are
+ * resolved periodically on a separate thread.
  *
- * <p>The JDK asks the system, so {@code /etc/hosts} and search domains work as for every other program. The system does
- * not tell how long an answer is valid; the JDK caches it for 30 s. Thread-safe.
+ * <p>The JDK uses the system resolver, so {@code /etc/hosts} and search domains work as they do for any other program.
+ * The resolver does not report TTLs, and the JDK caches each result for 30 s. Thread-safe.
  */
 public final class StaticBackends implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(StaticBackends.class);
-    /** Time between two lookups of all names. Together with the JDK's cache, a change is noticed within 40 s. */
+    /**
+     * The interval at which all host names are resolved again. Together with the JDK's 30 s DNS cache, this means that
+     * a change is noticed within 40 s.
+     */
     private static final long INTERVAL_SECONDS = 10;
-    /** How long a start or a reload waits for name servers. Later answers are used when they come. */
+    /** How long startup or a reload waits for DNS lookups. Late results are applied when they arrive. */
     private static final long WAIT_SECONDS = 5;
 
-    /** RFC 5737. */
+    /** A placeholder address from the range reserved for documentation (RFC 5737). */
     private static final HostPort EXAMPLE = new HostPort("192.0.2.1", 80);
 
     private final HostLookup lookup;
     private final Consumer<List<StaticBackend>> changed;
     private final Worker worker = Worker.named("static-names");
     private boolean repeating;
-    /** Changed only by the worker. */
+    /** Host names whose latest lookup failed. Modified only on the worker thread. */
     private final Set<String> failing = ConcurrentHashMap.newKeySet();
 
     private List<ApplicationDefinition> configured = List.of();
     private Map<String, List<InetAddress>> known = Map.of();
 
-    /** One for each of {@link #configured}. */
+    /** The resolved form of each element of {@link #configured}. */
     private List<StaticBackend> made = List.of();
 
     private Set<String> names = Set.of();
 
-    /** @param changed gets all applications when an address changed; must return at once */
+    /** @param changed called with all applications when an address changes; must not block */
     public StaticBackends(HostLookup lookup, Consumer<List<StaticBackend>> changed) {
         this.lookup = lookup;
         this.changed = changed;
     }
 
     /**
-     * Replaces the applications and passes them on. Waits for name servers, up to {@value #WAIT_SECONDS} s.
+     * Replaces the applications and notifies the listener. Waits up to {@value #WAIT_SECONDS} s for DNS lookups.
      *
-     * @param latest gives the applications to use
-     * @return the applications; a name that was not found stays unresolved, and the registry reports it
+     * @param latest supplies the applications to use
+     * @return the applications; an unknown host name stays unresolved, which the registry reports as a problem
      */
     public List<StaticBackend> use(Supplier<List<ApplicationDefinition>> latest) {
         configure(latest);
@@ -85,7 +88,7 @@ public final class StaticBackends implements AutoCloseable {
         return passOn();
     }
 
-    /** As {@link #use}, but never blocks. Passes the applications on when name servers have answered. */
+    /** Like {@link #use}, but never blocks. The listener is notified once the DNS lookups have finished. */
     public void useSoon(Supplier<List<ApplicationDefinition>> latest) {
         configure(latest);
         if (names().isEmpty()) {
@@ -96,7 +99,7 @@ public final class StaticBackends implements AutoCloseable {
         worker.execute(this::passOn);
     }
 
-    /** Asks under the lock, so that of two changes at the same time none is lost. */
+    /** Stores the latest definitions. The supplier is called under the lock so that concurrent changes are not lost. */
     private synchronized void configure(Supplier<List<ApplicationDefinition>> latest) {
 
         List<ApplicationDefinition> next = List.copyOf(latest.get());
@@ -131,7 +134,7 @@ public final class StaticBackends implements AutoCloseable {
         }
     }
 
-    /** Looks up every name once. May block for long. */
+    /** Resolves every host name once. May block for a long time. */
     void lookUp() {
         Map<String, List<InetAddress>> found = new HashMap<>();
         for (String name : names()) {
@@ -154,20 +157,21 @@ public final class StaticBackends implements AutoCloseable {
         }
     }
 
-    /** The addresses of a name, sorted; empty if it is not found. */
+    /** Returns the sorted addresses of a host name, or an empty list if the lookup fails. */
     private List<InetAddress> addresses(String name) {
         try {
             InetAddress[] all = lookup.resolve(name);
             failing.remove(name);
-            // Only one family: a host without IPv6 gets IPv6 addresses too, and an application may listen on one family
-            // only.
+            // Use a single address family. The resolver returns IPv6 addresses even on a host without IPv6, and an
+            // application may listen on only one family.
             boolean version6 = all[0] instanceof Inet6Address;
             return Arrays.stream(all)
                     .filter(address -> address instanceof Inet6Address == version6)
                     .sorted(Comparator.comparing(InetAddress::getAddress, Arrays::compareUnsigned))
                     .toList();
         } catch (UnknownHostException e) {
-            // The registry reports names that were never found.
+            // Warn only about a host name that used to resolve. The registry already reports host names that have never
+            // resolved.
             if (isKnown(name) && failing.add(name)) {
                 log.warn(
                         "static-backends: the host name {} no longer resolves; its last known addresses stay in use",
@@ -177,7 +181,7 @@ public final class StaticBackends implements AutoCloseable {
         }
     }
 
-    /** The host names that were found before, and are not now. */
+    /** Returns a problem for each host name that used to resolve but no longer does. */
     public List<Problem> problems() {
         return failing.stream()
                 .filter(this::isKnown)
@@ -201,7 +205,10 @@ public final class StaticBackends implements AutoCloseable {
                 .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
-    /** The applications that other configurations would give. Changes nothing, and asks no name server: a new name gets an address for examples. */
+    /**
+     * Returns the applications that the given definitions would produce, without applying them. No DNS lookups are
+     * made, so a new host name gets a placeholder address.
+     */
     public synchronized List<StaticBackend> preview(List<ApplicationDefinition> backends) {
         return applications(backends, one -> {
             StaticBackend real = application(one);
@@ -215,7 +222,10 @@ public final class StaticBackends implements AutoCloseable {
         return application.addresses().stream().anyMatch(InetSocketAddress::isUnresolved);
     }
 
-    /** Makes only those applications that are not there yet. That is quick if the backends are sorted by name. */
+    /**
+     * Converts definitions to applications, reusing the existing object if a definition is unchanged. This is fast if
+     * the definitions are sorted by name.
+     */
     private List<StaticBackend> applications(
             List<ApplicationDefinition> backends, Function<ApplicationDefinition, StaticBackend> maker) {
         List<StaticBackend> applications = new ArrayList<>(backends.size());
@@ -234,7 +244,7 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     private StaticBackend application(ApplicationDefinition backend) {
-        // A set, because two names may have the same address.
+        // Remove duplicates, because two host names may resolve to the same address.
         Set<InetSocketAddress> addresses = new LinkedHashSet<>();
         for (HostPort address : backend.addresses()) {
             addresses.addAll(resolved(address));

@@ -1,6 +1,6 @@
 /**
- * What decides where requests go. This package has the backends that no member announces now; those below it have the
- * registry, the control loop and what feeds them.
+ * Decides where requests are routed. This package handles backends that no member is currently announcing. Its
+ * subpackages contain the registry, the control loop and their inputs.
  */
 @NullMarked
 package io.scrimplb.app.routing;

@@ -18,14 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts failed logins in a leaky bucket for each client, and bans those whose bucket overflows. Each load balancer counts the failures
- * that it sees. Its memory is fixed. Thread-safe, without locks.
+ * Counts failed logins in a leaky bucket per client, and bans clients whose bucket overflows. Each load balancer counts
+ * only the failures that it sees. Memory use is fixed. Thread-safe and lock-free.
  */
 final class AutomaticBans {
-    /** Clients whose failures are counted at the same time, in 256 KiB. With more, those that failed least are forgotten. */
+    /**
+     * Maximum number of tracked clients, which take 256 KiB. Beyond that, the clients with the fewest failures are
+     * evicted.
+     */
     private static final int CLIENTS = 16_384;
 
-    /** Bans within this time cause one message and one write. */
+    /** Bans within this interval are batched into one message and one disk write. */
     private static final Duration BATCH_DELAY = Duration.ofMillis(500);
 
     private static final Logger log = LoggerFactory.getLogger(AutomaticBans.class);
@@ -35,7 +38,7 @@ final class AutomaticBans {
     private final LongSupplier nanoTime;
     private final TokenBuckets failures;
 
-    /** Nobody can choose an address that shares the bucket of another client. */
+    /** Prevents an attacker from choosing an address that hashes to another client's bucket. */
     private final long salt = new SplittableRandom().nextLong();
 
     private final Queue<Network> due = new ConcurrentLinkedQueue<>();
@@ -50,7 +53,8 @@ final class AutomaticBans {
 
     void failed(InetAddress client, AutoBanConfig rule) {
         Network network = Network.of(client, Network.BITS).ofClient();
-        // The count begins anew after each ban and unban.
+        // Include the time of the client's last ban or unban in the key of its failure counter. After a ban or unban,
+        // the client then starts with a fresh counter.
         long round = store.table().find(network, true).map(Ban::stampMillis).orElse(0L);
         long key = SplitMix.mix(SplitMix.mix(SplitMix.mix(salt + network.high()) + network.low()) + round);
         long interval = rule.period().toNanos() / rule.failures();

@@ -10,19 +10,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * The ban state of one network, which is the longest of the bans that were issued after its last unban. An unban is
- * stored as a ban that has already ended. All times come from the {@link io.scrimplb.app.core.peers.HybridClock}.
+ * The ban state of one network, which is the longest ban issued since its last unban. An unban is stored as a ban that
+ * has already expired. All times come from the {@link io.scrimplb.app.core.peers.HybridClock}.
  *
- * @param automatic whether failed logins have caused it. A network can have a ban of each kind
- * @param stampMillis when the latest ban or unban was decided
- * @param untilSeconds when it ends; 0 for an unban
- * @param keepSeconds how long it is remembered. That is at least as long as any ban that it has replaced, so that an old copy of that one
- *     does not come back
- * @param liftedMillis when the latest unban was decided; 0 if none is known
+ * @param automatic whether the ban was caused by failed logins. A network can have both an automatic and a manual ban
+ * @param stampMillis the time of the latest ban or unban
+ * @param untilSeconds when the ban expires; 0 for an unban
+ * @param keepSeconds when the entry may be discarded. It is kept at least as long as any ban that it replaced, so that
+ *     a stale copy cannot revive that ban
+ * @param liftedMillis the time of the latest unban; 0 if none is known
  */
 public record Ban(
         Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds, long liftedMillis) {
-    /** The end of a ban that lasts until it is lifted. The largest time that fits into 32 bits. */
+    /** The expiry time of a permanent ban, which is the largest unsigned 32-bit value. */
     static final long FOR_EVER = 0xffff_ffffL;
 
     /**
@@ -44,7 +44,7 @@ public record Ban(
         keepSeconds = Math.min(Math.max(keepSeconds, untilSeconds), FOR_EVER);
     }
 
-    /** A single ban, or a single unban if {@code untilSeconds} is 0. */
+    /** Creates the entry for a single ban, or for an unban if {@code untilSeconds} is 0. */
     Ban(Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds) {
         this(network, automatic, stampMillis, untilSeconds, keepSeconds, untilSeconds == 0 ? stampMillis : 0);
     }
@@ -53,7 +53,7 @@ public record Ban(
         return Instant.ofEpochSecond(TimeUnit.MILLISECONDS.toSeconds(stampMillis));
     }
 
-    /** Empty if it lasts until it is lifted. */
+    /** Returns when the ban expires, or empty if it lasts until it is lifted. */
     public Optional<Instant> until() {
         return untilSeconds == FOR_EVER ? Optional.empty() : Optional.of(Instant.ofEpochSecond(untilSeconds));
     }
@@ -84,7 +84,7 @@ public record Ban(
         words[at + 1] = network.low();
         words[at + 2] = stampMillis << STAMP_SHIFT | (automatic ? AUTOMATIC : 0) | network.length();
         words[at + 3] = untilSeconds << Integer.SIZE | keepSeconds;
-        // An entry that is itself an unban needs no separate time: unpack() uses its stamp.
+        // For an unban entry, liftedMillis need not be stored, because unpack() restores it from stampMillis.
         words[at + 4] = untilSeconds == 0 ? 0 : liftedMillis;
     }
 
@@ -100,7 +100,7 @@ public record Ban(
                 until(words, at) == 0 ? stamp : lifted(words, at));
     }
 
-    // These read one field of the packed entry that begins at the index 'at'.
+    // The following methods each read one field of the packed entry that starts at index 'at'.
 
     static int length(long[] words, int at) {
         return (int) words[at + 2] & 0xff;
@@ -135,7 +135,7 @@ public record Ban(
         return words;
     }
 
-    /** For messages and files: base64, 54 characters for each ban. */
+    /** Encodes packed entries as Base64 for messages and files. Each ban takes 54 characters. */
     static String encode(long[] words) {
         ByteBuffer bytes = ByteBuffer.allocate(words.length * Long.BYTES);
         bytes.asLongBuffer().put(words);

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A part of the bans, sorted by network, packed into one array. Immutable. */
+/** One partition of the ban table, sorted by network and packed into a single array. Immutable. */
 final class BanShard implements TableStorage.Shard<Ban> {
     /**
      * Maximum number of entries in a shard, including bans that have ended. A full shard takes 320 kB of memory, or up
@@ -21,22 +21,22 @@ final class BanShard implements TableStorage.Shard<Ban> {
 
     static final BanShard EMPTY = new BanShard(new long[0]);
 
-    /** {@link Ban#SHORT_WORDS} for each entry. */
+    /** The packed entries, each {@link Ban#SHORT_WORDS} words long. */
     private final long[] words;
 
     /**
-     * The indexes of the few bans that were issued after an unban, in ascending order. {@code liftedMillis} has the
-     * time of the unban for each of them.
+     * The indexes, in ascending order, of the few entries whose network was unbanned and later banned again. The
+     * parallel array {@code liftedMillis} holds the time of each unban.
      */
     private final int[] afterUnban;
 
     private final long[] liftedMillis;
     private final long digest;
 
-    /** The prefix lengths of its networks. Those of IPv4 have {@link Network#BITS} added. */
+    /** The prefix lengths used in this shard. IPv4 lengths are offset by {@link Network#BITS}. */
     private final BitSet lengths = new BitSet();
 
-    /** @param packed as from {@link Ban#pack} */
+    /** @param packed entries in the format of {@link Ban#pack} */
     private BanShard(long[] packed) {
         int size = packed.length / Ban.WORDS;
         this.words = new long[size * Ban.SHORT_WORDS];
@@ -68,7 +68,9 @@ final class BanShard implements TableStorage.Shard<Ban> {
         return (long) words.length * Long.BYTES + (long) afterUnban.length * (Integer.BYTES + Long.BYTES);
     }
 
-    /** As {@link Ban#pack}, for the entries from one index to another, which is excluded. */
+    /**
+     * Returns the entries from {@code from} (inclusive) to {@code to} (exclusive) in the format of {@link Ban#pack}.
+     */
     private long[] packed(int from, int to) {
         long[] packed = new long[Math.max(0, to - from) * Ban.WORDS];
         for (int i = from; i < to; i++) {
@@ -103,7 +105,9 @@ final class BanShard implements TableStorage.Shard<Ban> {
         return Ban.until(words, index * Ban.SHORT_WORDS) > nowSeconds;
     }
 
-    /** As {@link Arrays#binarySearch}. Allocates nothing. */
+    /**
+     * Searches for a network without allocating. The result has the same meaning as for {@link Arrays#binarySearch}.
+     */
     int search(long high, long low, int length) {
         int from = 0;
         int to = size() - 1;
@@ -126,15 +130,16 @@ final class BanShard implements TableStorage.Shard<Ban> {
         return search(network.high(), network.low(), network.length());
     }
 
-    /** The index of the first entry after a network; 0 for none. */
+    /** Returns the index of the first entry after {@code network}, or 0 if no network is given. */
     int indexAfter(Optional<Network> network) {
         return network.map(one -> Math.abs(search(one) + 1)).orElse(0);
     }
 
     /**
-     * This shard with more decisions; the same object if they change nothing. If there is no room, the oldest ones that have ended go first.
+     * Returns a shard with the changes merged in, or this instance if nothing changes. If the shard overflows, the
+     * oldest expired entries are evicted first.
      *
-     * @param forgetSeconds those that need not be kept beyond this time are left out
+     * @param forgetSeconds entries whose retention ends by this time are dropped
      */
     BanShard merge(List<Ban> changes, long nowSeconds, long forgetSeconds) {
         Map<Network, Ban> sorted = new TreeMap<>();

@@ -23,7 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** Keeps the {@link BanTable} on disk, and the same on all load balancers. Any thread reads; only the worker changes. */
+/**
+ * Persists the {@link BanTable} and replicates it to all load balancers. Any thread may read the table, but only the
+ * worker modifies it.
+ */
 final class BanStore implements TableStorage<Ban> {
     static final TableDefinition<Ban> DEFINITION = TableDefinition.<Ban>of(
                     "bans",
@@ -33,16 +36,19 @@ final class BanStore implements TableStorage<Ban> {
             .withInterval(Duration.ofSeconds(5))
             .withTimeout(Duration.ofSeconds(3));
 
-    /** Maximum number of bans in one message, which then has a size of 54 kB. */
+    /** Maximum number of bans in one message. A full message is 54 kB. */
     static final int BATCH = 1_000;
 
-    /** How long an operator waits to learn who has a change on disk. */
+    /** How long an operator's request waits for the load balancers to confirm that a change is on disk. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(5);
 
-    /** Between two looks at the clock, while there are bans. */
+    /** Interval for refreshing the cached time while there are bans. */
     private static final Duration TICK = Duration.ofSeconds(1);
 
-    /** Pages that another load balancer sends within this time cause one write. */
+    /**
+     * Delay before saving bans received from other load balancers, so that bans that arrive in several messages cause
+     * only one disk write.
+     */
     private static final Duration FETCHED_SAVE_DELAY = Duration.ofSeconds(1);
 
     /** The first line of a file. */
@@ -56,7 +62,7 @@ final class BanStore implements TableStorage<Ban> {
 
     private volatile BanTable table = BanTable.EMPTY;
 
-    /** Event loops compare the ends of bans with this time, because the clock is too slow for them. */
+    /** The cached current time. Event loops use it to check ban expiry, because reading the clock would be too slow. */
     private volatile long nowSeconds;
 
     private boolean ticking;
@@ -74,7 +80,7 @@ final class BanStore implements TableStorage<Ban> {
         this.changed = changed;
     }
 
-    /** Reads the files, before the worker has a task. Blocks. */
+    /** Loads the saved bans, blocking on file I/O. Must be called before any task is submitted to the worker. */
     void open(FeatureContext context) {
         for (int index = 0; index < files.size(); index++) {
             table = table.merge(files.get(index).read(BanStore::parse).orElse(List.of()), tick());
@@ -103,12 +109,12 @@ final class BanStore implements TableStorage<Ban> {
         return table;
     }
 
-    /** The time, a second old at most while there are bans. */
+    /** Returns the cached current time, which is at most one second old while there are bans. */
     long nowSeconds() {
         return nowSeconds;
     }
 
-    /** Reads the clock. */
+    /** Refreshes the cached time and returns it. */
     long tick() {
         long now = TimeUnit.MILLISECONDS.toSeconds(clock.after(0));
         nowSeconds = now;
@@ -168,8 +174,8 @@ final class BanStore implements TableStorage<Ban> {
     /**
      * Creates the entry for a new ban or unban, merged with the known entry for that network.
      *
-     * @param length how long the ban lasts; zero for an unban, empty until it is lifted
-     * @param remembered how long it is kept at least, after it has ended
+     * @param length the duration of the ban; zero for an unban, empty for a permanent ban
+     * @param remembered the minimum time to keep the entry after it expires
      */
     Ban decide(Network network, boolean automatic, Optional<Duration> length, Duration remembered) {
         Optional<Ban> known = table.find(network, automatic);
@@ -181,7 +187,10 @@ final class BanStore implements TableStorage<Ban> {
         return known.map(ban::merge).orElse(ban);
     }
 
-    /** Makes decisions here, and sends them to the others. A load balancer counts as having them only if it has all. */
+    /**
+     * Stores bans and unbans locally and replicates them. A load balancer counts as having stored them only if it
+     * confirms every batch.
+     */
     CompletableFuture<Replication> write(List<Ban> decisions) {
         List<Ban> bans = decisions.stream()
                 .sorted(Comparator.comparing(Ban::network, Network.BY_SHARD))

@@ -15,8 +15,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * All bans, with those that have ended and are still remembered. Immutable. A change copies, saves and compares only the shards that it
- * touches. The operator's bans are spread over the shards by a hash. Automatic ones have the last shard, so they push out no others.
+ * An immutable table of all bans, including expired bans that are still retained. The table is sharded, so that a
+ * change copies, saves and compares only the affected shards. Operator bans are distributed by hash. Automatic bans are
+ * confined to the last shard, so they cannot evict operator bans.
  */
 final class BanTable {
     static final int OPERATOR_SHARDS = 16;
@@ -26,7 +27,10 @@ final class BanTable {
 
     private static final int AUTOMATIC = OPERATOR_SHARDS;
 
-    /** Entries are forgotten in steps of this length, so that load balancers mostly have the same ones. */
+    /**
+     * Old entries are discarded only when the time reaches a multiple of this interval. All load balancers therefore
+     * discard the same entries at about the same moment, which keeps their tables identical.
+     */
     static final long FORGET_STEP_SECONDS = 600;
 
     private final BanShard[] shards;
@@ -62,7 +66,7 @@ final class BanTable {
         return shards[index];
     }
 
-    /** Number of entries, with those that have ended. */
+    /** Returns the number of entries, including expired entries. */
     int size() {
         return Arrays.stream(shards).mapToInt(BanShard::size).sum();
     }
@@ -71,7 +75,10 @@ final class BanTable {
         return Arrays.stream(shards).mapToLong(BanShard::heapBytes).sum();
     }
 
-    /** Whether an address is banned. Two binary searches for each prefix length in use. Only the JDK's copy of an IPv6 address is allocated. */
+    /**
+     * Returns whether an address is banned. Performs two binary searches for each prefix length in use, and allocates
+     * nothing except the JDK's copy of an IPv6 address.
+     */
     boolean bans(InetAddress address, long nowSeconds) {
         if (address instanceof Inet4Address ipv4) {
             return bans(0, Network.low(ipv4), nowSeconds);
@@ -103,14 +110,14 @@ final class BanTable {
         return found >= 0 && shard.holds(found, nowSeconds);
     }
 
-    /** The entry of exactly this network, which may have ended. */
+    /** Returns the entry for exactly this network, even if it has expired. */
     Optional<Ban> find(Network network, boolean automatic) {
         BanShard shard = shards[shardOf(network, automatic)];
         int found = shard.search(network);
         return found < 0 ? Optional.empty() : Optional.of(shard.get(found));
     }
 
-    /** The bans in force that contain all of a network, the widest first. */
+    /** Returns the active bans that cover the entire network, widest first. */
     List<Ban> covering(Network network, long nowSeconds) {
         return Arrays.stream(Network.isIpv4(network.high(), network.low()) ? ipv4Lengths : ipv6Lengths)
                 .filter(length -> length <= network.length())
@@ -120,7 +127,7 @@ final class BanTable {
                 .toList();
     }
 
-    /** Number of bans in force of one kind. */
+    /** Returns the number of active automatic bans, or of active operator bans if {@code automatic} is false. */
     int count(boolean automatic, long nowSeconds) {
         int count = 0;
         for (int index = automatic ? AUTOMATIC : 0; index < (automatic ? SHARDS : OPERATOR_SHARDS); index++) {
@@ -131,7 +138,13 @@ final class BanTable {
         return count;
     }
 
-    /** The bans in force of the next networks, sorted. A network may have two. */
+    /**
+     * Returns one page of active bans, sorted by network. A network may appear twice, with an automatic ban and an
+     * operator ban.
+     *
+     * @param after the network after which the page starts
+     * @param networks the maximum number of networks on the page
+     */
     List<Ban> page(Optional<Network> after, int networks, long nowSeconds) {
         TreeMap<Network, List<Ban>> page = new TreeMap<>();
         for (BanShard shard : shards) {
@@ -152,7 +165,7 @@ final class BanTable {
         return page.values().stream().flatMap(List::stream).toList();
     }
 
-    /** This table with more decisions. Shards that they do not change stay the same objects. */
+    /** Returns a table with the changes merged in. Unchanged shard instances are reused. */
     BanTable merge(List<Ban> changes, long nowSeconds) {
         BanShard[] next = shards.clone();
         changes.stream()
@@ -161,7 +174,7 @@ final class BanTable {
         return new BanTable(next);
     }
 
-    /** This table without the entries that need not be remembered any more. */
+    /** Returns a table without the entries whose retention period has ended. */
     BanTable pruned(long nowSeconds) {
         return new BanTable(Arrays.stream(shards)
                 .map(shard -> merge(shard, List.of(), nowSeconds))

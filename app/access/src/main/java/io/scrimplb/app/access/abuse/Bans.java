@@ -29,30 +29,36 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The banned clients of all load balancers. A ban closes only the ports for clients, never the cluster port or the admin address. Thread-safe. */
+/**
+ * Manages the client bans that all load balancers share. A ban blocks only client-facing ports, never the cluster port
+ * or the admin address. Thread-safe.
+ */
 public final class Bans implements Feature {
     public static final Descriptor BANS = new Descriptor("scrimp_bans", "Addresses and networks that are banned.");
 
-    /** Bans of operators that can be in force. The shards then have room for 40,000 that have ended. */
+    /** Maximum number of active operator bans. This leaves room in the shards for 40,000 expired entries. */
     public static final int MAX_BANS = 120_000;
 
-    /** An unban also outranks bans that this load balancer has not heard of. The others forget one that is away for so long. */
+    /**
+     * How long an unban is remembered. Without this record, a load balancer that was offline during the unban would
+     * bring the ban back when it returns. The value matches how long the cluster remembers an offline load balancer.
+     */
     private static final Duration UNBAN_MEMORY = Duration.ofDays(7);
 
     private static final int MAX_WARNINGS = 5;
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
     private static final Logger log = LoggerFactory.getLogger(Bans.class);
 
-    /** Where the bans take effect; see {@link io.scrimplb.proxy.ProxyEngine#ban}. */
+    /** Applies the bans to traffic; see {@link io.scrimplb.proxy.ProxyEngine#ban}. */
     @FunctionalInterface
     public interface Enforcer {
         void ban(@Nullable Predicate<InetAddress> banned, long heapBytes);
     }
 
-    /** @param warnings where the change does not do what the operator may expect */
+    /** @param warnings describes cases in which the change may not have the effect that the operator expects */
     public record Changed(Replication replication, List<String> warnings) {}
 
-    /** Nothing has changed; the message says why. */
+    /** Thrown when a request is rejected without changing anything. The message gives the reason. */
     public static final class RefusedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -67,10 +73,15 @@ public final class Bans implements Feature {
     private final Worker worker;
     private final BanStore store;
 
-    /** They check each other's ports and certificates as clients. Without loopback, which says nothing about who connects. */
+    /**
+     * The IP addresses of the load balancers. They are exempt from bans, because load balancers connect to each other
+     * as clients to check ports and certificates.
+     *
+     * <p>The set omits loopback addresses, which would exempt every local client too.
+     */
     private volatile Set<InetAddress> loadBalancers = Set.of();
 
-    /** Made at the first failed login that counts. */
+    /** Created lazily when the first failed login is counted. */
     private final AtomicReference<@Nullable AutomaticBans> automatic = new AtomicReference<>();
 
     /**
@@ -114,16 +125,19 @@ public final class Bans implements Feature {
     }
 
     /**
-     * Counts a failed login for {@code auto-ban}. Any thread, also an event loop; never blocks.
+     * Counts a failed login for {@code auto-ban}. Never blocks, and may be called from any thread, including an event
+     * loop.
      *
-     * <p>A ban closes all applications. So do not call this for a login that a tenant has set, who could get anybody banned.
+     * <p>Do not call this for a login configured by a tenant. A ban applies to all applications, so the tenant could
+     * lock out any client.
      *
-     * @param client as the request's filters see it
+     * @param client the client address as seen by the request's filters
      */
     public void failedLogin(InetAddress client) {
         LoadBalancerConfig settings = config.get();
         AutoBanConfig rule = settings.section(AutoBanConfig.class).orElse(null);
-        // 0.0.0.0 stands for all clients whose proxy has not named them properly.
+        // Ignore clients that must not be banned automatically. These include 0.0.0.0, which stands for every client
+        // whose proxy did not forward a valid address.
         if (rule == null
                 || client.isAnyLocalAddress()
                 || loadBalancers.contains(client)
@@ -139,9 +153,10 @@ public final class Bans implements Feature {
     /**
      * Bans networks. An earlier ban of the same network stays in force if it lasts longer.
      *
-     * @param length empty until they are lifted
-     * @param who for the log
-     * @return completed when the load balancers have said whether they have stored it. Fails with {@link RefusedException}
+     * @param length the duration, or empty for a permanent ban
+     * @param who the requester, for logging
+     * @return a future that completes when the load balancers have reported whether they stored the bans, or fails with
+     *     {@link RefusedException}
      */
     public CompletableFuture<Changed> ban(List<Network> networks, Optional<Duration> length, String who) {
         return change(() -> {
@@ -182,7 +197,7 @@ public final class Bans implements Feature {
                         network + " already has a longer ban, which stays in effect; to shorten it, unban it first");
     }
 
-    /** Whether a ban of this range would keep nobody out. */
+    /** Returns whether the entire range is exempt from bans, so that banning it would have no effect. */
     private boolean isExempt(AddressRange range) {
         return Stream.concat(
                         config.get().trustedProxies().stream(),
@@ -210,7 +225,10 @@ public final class Bans implements Feature {
                 : Optional.empty();
     }
 
-    /** Lifts the bans of exactly these networks, and the automatic bans of these addresses. Parameters and result as for {@link #ban}. */
+    /**
+     * Lifts the bans that an operator has placed on exactly the given networks. If a network is a single address, any
+     * automatic ban for failed logins is lifted too. Parameters and result are as for {@link #ban}.
+     */
     public CompletableFuture<Changed> unban(List<Network> networks, String who) {
         return change(() -> {
             long now = store.tick();
@@ -246,17 +264,20 @@ public final class Bans implements Feature {
         return networks.get(0) + (networks.size() == 1 ? "" : " and " + (networks.size() - 1) + " more");
     }
 
-    /** Number of bans in force that failed logins have caused, or else operators. */
+    /** Returns the number of active automatic bans, or of active operator bans if {@code automatically} is false. */
     public int count(boolean automatically) {
         return store.table().count(automatically, store.nowSeconds());
     }
 
-    /** The bans in force of the next networks, sorted. A network may have two. */
+    /**
+     * Returns one sorted page of active bans, for up to {@code networks} networks following {@code after}. A network
+     * may have both an automatic and an operator ban.
+     */
     public List<Ban> page(Optional<Network> after, int networks) {
         return store.table().page(after, networks, store.nowSeconds());
     }
 
-    /** The bans in force that contain all of a network, the widest first. */
+    /** Returns the active bans that cover the entire network, widest first. */
     public List<Ban> covering(Network network) {
         return store.table().covering(network, store.nowSeconds());
     }

@@ -12,32 +12,39 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * An address or a network that can be banned, as 128 bits. IPv4 has its IPv4-mapped form (RFC 4291, 2.5.5.2).
+ * An address or network that can be banned, stored as 128 bits. IPv4 addresses use the IPv4-mapped form (RFC 4291,
+ * 2.5.5.2).
  *
- * @param high the first 64 bits; those after the prefix are cleared, as in {@code low}
- * @param length of the prefix; 96 more than usual for IPv4
+ * @param high the upper 64 bits. Bits beyond the prefix are cleared, both here and in {@code low}
+ * @param length the prefix length; for IPv4, this is the usual length plus 96
  */
 public record Network(long high, long low, int length) implements Comparable<Network> {
-    /** A long list is cheapest in this order, because each part of it then changes few files. */
+    /**
+     * Orders networks by their shard in the ban table. Each shard is saved in its own file, so when a long list is
+     * sorted this way and applied in batches, each batch rewrites only a few files.
+     */
     public static final Comparator<Network> BY_SHARD =
             Comparator.comparingInt(one -> BanTable.shardOf(one.high, one.low));
 
     static final int BITS = 128;
 
-    /** Bits before an IPv4 address. */
+    /** Number of bits that precede the IPv4 address in its mapped form. */
     static final int MAPPED_BITS = 96;
 
     private static final long MAPPED = 0xffffL << 32;
 
-    /** The first half of 64:ff9b::/96, behind which a translator puts all IPv4 clients (RFC 6052). */
+    /** The upper 64 bits of 64:ff9b::/96, the prefix to which a NAT64 translator maps all IPv4 clients (RFC 6052). */
     private static final long NAT64 = 0x0064_ff9bL << 32;
 
-    /** Wider networks are mistakes that lock out much of the Internet. */
+    /**
+     * The shortest allowed prefix. Banning a wider network would lock out much of the Internet and is assumed to be a
+     * mistake.
+     */
     private static final int WIDEST_IPV4 = 8;
 
     private static final int WIDEST_IPV6 = 16;
 
-    /** Two groups of zeros or more, unless a longer run follows. */
+    /** Matches a run of two or more zero groups, unless a longer run follows. */
     private static final Pattern ZEROS = Pattern.compile("(?:^|:)(0(?::0)+)(?::|(?=/)|$)(?!.*\\b\\1:0\\b)");
 
     public Network {
@@ -66,7 +73,8 @@ public record Network(long high, long low, int length) implements Comparable<Net
                     QuotedText.quote(text) + " is not an IP address or network, such as 203.0.113.7 or 2001:db8::/48");
         }
         try {
-            // A shorter prefix would turn an IPv4-mapped address into an IPv6 network.
+            // IPv4 addresses are stored as IPv6 addresses in ::ffff:0:0/96. Keep at least those 96 bits, or the result
+            // would no longer be an IPv4 network.
             return of(address.get(), address.get() instanceof Inet4Address ? Math.max(MAPPED_BITS, length) : length);
         } catch (IllegalArgumentException wide) {
             throw new IllegalArgumentException(text + " " + wide.getMessage(), wide);
@@ -81,7 +89,10 @@ public record Network(long high, long low, int length) implements Comparable<Net
         return new Network(bytes.getLong(), bytes.getLong(), length);
     }
 
-    /** The hash code is the address. Unlike its bytes, it needs no copy. */
+    /**
+     * Returns the lower 64 bits of the mapped address. The hash code of an IPv4 address equals the address itself, and
+     * using it avoids copying the bytes.
+     */
     static long low(Inet4Address address) {
         return MAPPED | Integer.toUnsignedLong(address.hashCode());
     }
@@ -98,12 +109,15 @@ public record Network(long high, long low, int length) implements Comparable<Net
         return high == 0 && (low & lowMask(MAPPED_BITS)) == MAPPED;
     }
 
-    /** What one client has: an IPv4 address, or an IPv6 network of 64 bits (RFC 6177). A wider network stays as it is. */
+    /**
+     * Returns the network that a single client controls, which is one IPv4 address or an IPv6 /64 (RFC 6177). A wider
+     * network is returned unchanged.
+     */
     Network ofClient() {
         return high == 0 || high == NAT64 ? this : new Network(high, low, Math.min(length, Long.SIZE));
     }
 
-    /** The same as a range, in which IPv4 has its usual form. */
+    /** Converts this network to an address range, using the unmapped form for IPv4. */
     AddressRange range() {
         byte[] bytes =
                 ByteBuffer.allocate(2 * Long.BYTES).putLong(high).putLong(low).array();
@@ -133,7 +147,10 @@ public record Network(long high, long low, int length) implements Comparable<Net
         return order != 0 ? order : Integer.compare(length, otherLength);
     }
 
-    /** As people write it. The first longest run of zeros in an IPv6 address is left out (RFC 5952). */
+    /**
+     * Returns the conventional text form. In an IPv6 address, the first of the longest runs of zeros is abbreviated
+     * (RFC 5952).
+     */
     @Override
     public String toString() {
         String text = range().toString();

@@ -18,8 +18,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the counts of rate limits to the other load balancers, and takes theirs; see {@link ClientRates}. A lost message is not repeated.
- * Nothing runs without a rate limit, or without another load balancer. Thread-safe.
+ * Exchanges rate limit counters with the other load balancers; see {@link ClientRates}. Lost messages are not resent.
+ * Reporting runs only if there is a rate limit and at least one other load balancer. Thread-safe.
  */
 public final class SharedRateLimits implements Feature {
     private static final int USAGE_BYTES = 2 * Long.BYTES + Integer.BYTES;
@@ -30,12 +30,13 @@ public final class SharedRateLimits implements Feature {
     private final Worker worker;
     private final LongSupplier nanoTime;
 
-    /** Used only by the worker; null while nothing is reported. */
+    /** The periodic reporting task, or null while reporting is off. Accessed only on the worker thread. */
     private Worker.@Nullable Scheduled reporting;
 
     /**
-     * @param secret of the cluster, which hides the clients in messages. Without one, anybody can test a guess
-     * @param nanoTime as {@link System#nanoTime}
+     * @param secret the cluster secret, from which the key for hashing client identities in messages is derived.
+     *     Without a secret, anybody who sees a message can hash a guessed identity and check whether it appears
+     * @param nanoTime a time source equivalent to {@link System#nanoTime}
      */
     public SharedRateLimits(
             ClientRates rates, Optional<ClusterSecret> secret, Peers peers, Worker worker, LongSupplier nanoTime) {
@@ -50,7 +51,7 @@ public final class SharedRateLimits implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-        // Quick and without a lock, and a queue would make the reports late.
+        // Handle reports on the receiving thread. Applying them is fast and lock-free, and queueing would delay them.
         topic.subscribe(Runnable::run, (from, report) -> rates.charge(report, nanoTime.getAsLong()));
         peers.watch(Runnable::run, view -> {
             rates.others(view.others().size());

@@ -1,8 +1,10 @@
 /**
- * Bans and rate limits that hold on all load balancers. The proxy enforces both; this package keeps them the same everywhere.
+ * Bans and rate limits that apply across all load balancers. The proxy enforces both, and this package synchronizes
+ * them between the load balancers.
  *
- * <p>{@link io.scrimplb.app.access.abuse.Bans} is what operators and logins use. {@code BanStore} keeps the {@code BanTable} on disk, as the
- * storage of a replicated table. {@link io.scrimplb.app.access.abuse.SharedRateLimits} sends the counts of rate limits.
+ * <p>{@link io.scrimplb.app.access.abuse.Bans} is the entry point for operator bans and for counting failed logins.
+ * {@code BanStore} saves the {@code BanTable} to disk and replicates it. {@link
+ * io.scrimplb.app.access.abuse.SharedRateLimits} exchanges the rate limit counters.
  */
 @NullMarked
 package io.scrimplb.app.access.abuse;

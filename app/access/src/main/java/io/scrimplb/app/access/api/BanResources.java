@@ -26,20 +26,23 @@ import java.util.concurrent.TimeoutException;
 
 /** Lists bans, and lets operators ban and unban. Thread-safe. */
 public final class BanResources {
-    /** Addresses in one request. With its field names, the body then has fewer than the 4,096 tokens that are read. */
+    /**
+     * Maximum number of addresses per request. This keeps the body, including field names, below the parser's limit of
+     * 4,096 tokens.
+     */
     public static final int MAX_ADDRESSES = 4_000;
 
-    /** Networks in one answer. */
+    /** Maximum number of networks per response. */
     private static final int MAX_PAGE = 1_000;
 
     private static final int WAIT_SECONDS = 15;
 
     /**
-     * A part of the list of bans.
+     * One page of the ban list.
      *
-     * @param operator number of all bans by operators
-     * @param automatic number of all automatic bans
-     * @param next the value of the parameter {@code after} for the next page; empty on the last page
+     * @param operator the total number of operator bans
+     * @param automatic the total number of automatic bans
+     * @param next the value of the {@code after} parameter for the next page; empty on the last page
      */
     public record Page(long operator, long automatic, List<Row> bans, Optional<String> next) {}
 
@@ -51,7 +54,7 @@ public final class BanResources {
         }
     }
 
-    /** What the response to a ban or an unban has besides the fields of {@link ReplicatedReply}. */
+    /** The fields that a ban or unban response adds to {@link ReplicatedReply}. */
     public record Warnings(List<String> warnings) {}
 
     private final Bans bans;

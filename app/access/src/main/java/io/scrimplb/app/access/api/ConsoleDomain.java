@@ -28,29 +28,41 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The filters at the domain of the console. The registry has made its route; these limit clients, ask the login, and answer. Thread-safe. */
+/**
+ * Provides the filters for the console's domain, whose route the registry creates. The filters apply a rate limit,
+ * authenticate the user and produce the response. Thread-safe.
+ */
 public final class ConsoleDomain implements AutoCloseable {
-    /** For each client. Opening the page takes about forty requests. */
+    /** The rate limit per client. Loading the console takes about forty requests. */
     private static final RateLimitSpec RATE = new RateLimitSpec(30, Duration.ofSeconds(1), 600, "");
 
     private static final Condition AT_LOGIN = new Condition(
             List.of(), List.of(), List.of(SessionResources.LOGIN), List.of(), List.of(), List.of(), Map.of());
 
-    /** Says which identity headers the filters have guarded. A reload changes the login a moment before it changes the filters. */
+    /**
+     * An internal request header that identifies a login. It confirms that the filters have stripped that login's
+     * identity headers from the client's request.
+     *
+     * <p>This matters during a reload, when a new login takes effect shortly before its filters do. The old filters
+     * might let a forged identity header through, and the console must not trust it.
+     */
     private static final String GUARDED = "x-scrimp-login";
 
     private final AdminResponder responder;
 
-    /** @param pages those of the admin address */
+    /** @param pages the pages served on the admin address */
     public ConsoleDomain(AdminSources pages, SessionResources sessions, ApiTokens tokens) {
-        // Of two resources with the same path, the first one answers.
+        // If two resources have the same path, the first takes precedence.
         List<Resource> resources = new ArrayList<>(sessions.onDomain());
         resources.addAll(pages.resources());
         this.responder = new AdminResponder(
                 new AdminSources(pages.notReady(), pages.metrics(), pages.status(), resources), tokens);
     }
 
-    /** Completes the upstream of the console. Its login is bound afterwards, as those of applications are. */
+    /**
+     * Adds the console's filters to its upstream. The login filter is added only as a description. It is made
+     * executable later, together with the login filters of applications.
+     */
     public ProxySpec bind(ProxySpec spec, Optional<LoginConfig> login) {
         List<UpstreamSpec> upstreams = new ArrayList<>(spec.upstreams());
         upstreams.replaceAll(
@@ -63,7 +75,7 @@ public final class ConsoleDomain implements AutoCloseable {
         filters.add(RATE);
         login.ifPresent(used -> {
             filters.add(0, new AuthGuardSpec(used.headers(), List.of(), Set.of(), List.of(used), false));
-            // The login only says who the user is. The roles decide afterwards.
+            // Let every authenticated user through this filter. The console checks the user's role later.
             var scope = new AuthSpec.Scope("", true, login);
             var anybody = new AuthSpec(Map.of(), used.name(), List.of(AuthSpec.EVERYBODY), List.of(), scope);
             filters.add(new ConditionalSpec(AT_LOGIN, List.of(), anybody));
@@ -75,9 +87,9 @@ public final class ConsoleDomain implements AutoCloseable {
     }
 
     /**
-     * Who the login says that the user is; empty if it says nothing, or the user has no role.
+     * Returns the user identified by the login's headers, or empty if there is no identity or the user has no role.
      *
-     * @param headers of the request, by their names in lower case
+     * @param headers the request headers, keyed by lower-case name
      */
     static Optional<ConsoleSessions.User> user(ConsoleConfig console, Map<String, String> headers) {
         String name = "";
@@ -97,7 +109,8 @@ public final class ConsoleDomain implements AutoCloseable {
             if (key.endsWith("user") || key.endsWith("username")) {
                 name = value;
             } else if (key.endsWith("email") && value.chars().allMatch(c -> c < 0x80)) {
-                // In lower case, other letters could become those of somebody else's address.
+                // Only ASCII email addresses get here. Lowercasing other characters could produce somebody else's
+                // address: the Kelvin sign, for example, becomes "k".
                 email = value.toLowerCase(Locale.ROOT);
             } else if (key.endsWith("groups")) {
                 boolean bars = key.startsWith("x-authentik-") && login.kind() instanceof LoginConfig.Forward;

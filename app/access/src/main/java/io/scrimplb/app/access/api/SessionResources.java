@@ -34,26 +34,31 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Logs in to the console and out of it, makes the links of {@code scrimp console}, and hashes passwords. Thread-safe. */
+/**
+ * Handles console login and logout, creates the links for {@code scrimp console}, and hashes passwords. Thread-safe.
+ */
 public final class SessionResources {
     public static final String TICKETS = "/api/v1/tickets";
 
-    /** On the domain of the console, behind its login. */
+    /** The login-protected path on the console's domain. */
     public static final String LOGIN = Resource.LOGIN;
 
-    /** Where the page takes a ticket. Browsers do not send this part of a link, so no log has it. */
+    /**
+     * The part of a console login link that precedes the secret ticket. The "#" puts the ticket in the URL fragment,
+     * which browsers do not send, so it stays out of logs.
+     */
     private static final String LANDING = "/#/login/";
 
-    /** The name of those who come by a link. */
+    /** The user name for sessions started from a link. */
     private static final String LINK_USER = "console";
 
     /**
-     * Passwords of one client that wait for their check. Further ones get 429. The queue of the checks limits the clients, and lets a user pass
-     * those who guess. A limit for all in front of it would let them keep everybody out.
+     * Maximum number of pending password checks per client; further attempts get 429. The limit is per client, because
+     * attackers could use up a shared limit and lock everybody out.
      */
     static final int MAX_WAITING_OF_CLIENT = 8;
 
-    /** Only a load balancer that stops takes so long. */
+    /** Response timeout, which is only reached while the load balancer is shutting down. */
     private static final long WAIT_SECONDS = 60;
 
     private static final Reply TOO_MANY =
@@ -63,7 +68,7 @@ public final class SessionResources {
      * A link to the console.
      *
      * @param sshForward the argument for {@code ssh -L}, if other machines cannot open the URL
-     * @param ticket empty, like the role and the expiry, if the link logs nobody in
+     * @param ticket the login ticket. The ticket, role and expiry are empty if the link does not log the user in
      */
     public record Link(
             Optional<String> sshForward,
@@ -78,10 +83,10 @@ public final class SessionResources {
     private final Supplier<Optional<Passwords>> passwords;
     private final JsonTrees json = new JsonTrees();
 
-    /** The client of each password that waits. Guards itself. */
+    /** The client key of each pending password check. Guarded by the list's own lock. */
     private final List<Long> waiting = new ArrayList<>();
 
-    /** @param passwords asked only when a password comes; empty while the load balancer stops */
+    /** @param passwords called only when a password is submitted; returns empty during shutdown */
     public SessionResources(
             ConsoleSessions sessions,
             Supplier<Optional<ConsoleConfig>> config,
@@ -92,7 +97,7 @@ public final class SessionResources {
     }
 
     /**
-     * @param published the URL of the console on its domain, without a slash at the end, while it is served there
+     * @param published the console's URL on its own domain, without a trailing slash; empty if it is not served there
      * @param admin the bound admin address
      */
     public List<Resource> resources(Supplier<Optional<String>> published, Supplier<Optional<InetSocketAddress>> admin) {
@@ -104,7 +109,7 @@ public final class SessionResources {
                 late("POST", "/api/v1/password-hashes", Access.OPERATE, this::hash));
     }
 
-    /** What the domain of the console has in addition, or in place of the others. */
+    /** Returns the resources that are added or overridden on the console's domain. */
     List<Resource> onDomain() {
         return List.of(
                 new Resource("GET", Resource.SESSION, Access.PUBLIC, request -> show(request.caller(), true)),
@@ -186,7 +191,7 @@ public final class SessionResources {
         if (!body.has("user") || !body.has("password")) {
             return now(Reply.text(400, "the request must contain either a ticket, or a user and a password"));
         }
-        // One configuration for the hash and the role, whatever a reload does meanwhile.
+        // Read the configuration once, so that the hash and the role stay consistent during a concurrent reload.
         ConsoleConfig users =
                 config.get().filter(one -> !one.hashes().isEmpty()).orElse(null);
         if (users == null) {
@@ -241,7 +246,12 @@ public final class SessionResources {
                 stored.missing().isEmpty() ? "logged out" : "logged out; " + stored.message());
     }
 
-    /** The filters of the domain have removed the client's identity headers, and the login has set its own. */
+    /**
+     * Issues a single-use console ticket to a user whom the external login service has authenticated.
+     *
+     * <p>The user's identity is read from request headers. Clients cannot forge these, because earlier filters
+     * overwrite them with the values from the login service.
+     */
     private CompletableFuture<Reply> afterLogin(AdminRequest request) {
         ConsoleConfig console =
                 config.get().filter(one -> one.login().isPresent()).orElse(null);
@@ -257,7 +267,10 @@ public final class SessionResources {
                                 + " your groups is listed as an operator or viewer of the console")));
     }
 
-    /** A session gets no link. With one, it would outlast its own end and the removal of its user. */
+    /**
+     * Creates a link for logging in to the console. A caller who uses a console session gets 403. Otherwise, that
+     * caller could use the link to get back in after their session has ended or their account has been removed.
+     */
     private CompletableFuture<Reply> link(
             AdminRequest request, Optional<String> published, Optional<InetSocketAddress> admin) throws IOException {
         if (!request.caller().ownsProcess() || !request.caller().credential().equals(CredentialRef.NONE)) {
@@ -307,7 +320,10 @@ public final class SessionResources {
                 });
     }
 
-    /** Makes a link that logs an operator in at this admin address, once and within ten minutes. Needs a cluster secret. */
+    /**
+     * Creates a single-use operator login link for the given admin address, valid for ten minutes. Requires a cluster
+     * secret.
+     */
     public CompletableFuture<String> operatorLink(InetSocketAddress admin) {
         return sessions.ticket(new ConsoleSessions.User(LINK_USER, true, ""))
                 .thenApply(ticket -> adminUrl(admin) + LANDING + ticket.text());

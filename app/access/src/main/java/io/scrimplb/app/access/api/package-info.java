@@ -1,4 +1,4 @@
-/** The resources of the admin API for bans and for sessions of the console, and the domain of the console. */
+/** Provides the admin API resources for bans and console sessions, and serves the console on its own domain. */
 @NullMarked
 package io.scrimplb.app.access.api;
 

@@ -11,12 +11,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * What passwords and logins use of their load balancer.
+ * The load balancer services that password checks and logins depend on.
  *
- * @param workers makes a worker with a name; whoever asks for it closes it
- * @param secrets those that the cluster accepts now, the present one first; any thread
- * @param failedLogin gets the client of each wrong password or similar failure, on any thread; must not block
- * @param bindAgain has the present spec bound and applied once more, soon; any thread
+ * @param workers creates a named worker, which the caller must close
+ * @param secrets supplies the secrets that the cluster accepts, current secret first; may be called from any thread
+ * @param failedLogin receives the client address for each wrong password or similar failure, on any thread; must not
+ *     block
+ * @param bindAgain schedules the current spec to be bound and applied again; may be called from any thread
  */
 public record AuthContext(
         Function<String, Worker> workers,
@@ -25,7 +26,11 @@ public record AuthContext(
         Consumer<InetAddress> failedLogin,
         Runnable bindAgain) {
 
-    /** Reports a failed login. Only the operator's filters count, or a tenant could get the clients of others banned. */
+    /**
+     * Counts a failed login towards an automatic ban if the operator configured the filter. Failures at a tenant's
+     * filter are ignored. A ban covers all applications, so counting them would let the tenant lock clients out of
+     * other applications.
+     */
     public void failed(AuthSpec rule, InetAddress client) {
         if (rule.scope().byOperator()) {
             failedLogin.accept(client);

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces each {@link AuthSpec} and {@link AuthGuardSpec} of a spec by a filter that works. Equal values keep their filter, and equal
- * configurations their {@link Login}. Only {@link #problems} is thread-safe.
+ * Replaces each {@link AuthSpec} and {@link AuthGuardSpec} in a spec with an executable filter. Filters and {@link
+ * Login} instances are reused while their configuration is unchanged. Only {@link #problems} is thread-safe.
  */
 public final class AuthFilters implements AutoCloseable {
 
@@ -33,14 +33,14 @@ public final class AuthFilters implements AutoCloseable {
     private volatile Map<LoginConfig, Login> logins = Map.of();
     private Map<FilterSpec, FilterSpec> filters = Map.of();
 
-    /** Null until an application has users, or the console needs it. */
+    /** Created lazily when an application or the console first needs password checks. */
     private @Nullable PasswordChecks passwords;
 
     public AuthFilters(AuthContext context) {
         this.context = context;
     }
 
-    /** Makes a login of each kind. */
+    /** Creates the login implementation for a configuration. */
     private Login open(LoginConfig config) {
         if (config.kind() instanceof LoginConfig.Forward forward) {
             return new ForwardLogin(config, forward, context, ForwardLogin.MAX_IN_FLIGHT);
@@ -75,7 +75,7 @@ public final class AuthFilters implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /** Opens the logins that are used now, and closes the others. */
+    /** Opens the logins that the upstreams use, and closes logins that are no longer used. */
     private void follow(List<UpstreamSpec> upstreams) {
         Map<LoginConfig, Login> before = new HashMap<>(logins);
         Map<LoginConfig, Login> next = new LinkedHashMap<>();
@@ -120,7 +120,7 @@ public final class AuthFilters implements AutoCloseable {
         return new Passwords(checks());
     }
 
-    /** For a filter whose login is not known. */
+    /** Rejects all requests. Replaces a filter that refers to an unknown login. */
     private record Unusable() implements RequestFilter {
         @Override
         public LocalReply apply(FilteredRequest request) {
@@ -142,7 +142,7 @@ public final class AuthFilters implements AutoCloseable {
         return Objects.requireNonNull(logins.get(config));
     }
 
-    /** What is wrong with the logins. */
+    /** Returns the current problems of all logins. */
     public List<Problem> problems() {
         List<Problem> all = new ArrayList<>();
         logins.forEach((config, login) ->

@@ -15,11 +15,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first filter of an application. It is the one place that removes session cookies and the passwords of other
- * owners, and it gives logins the requests for their own paths. Later filters still see what the client has sent.
+ * The first filter of an application. It removes session cookies and passwords that are meant for another tenant or for
+ * the operator, so that the application never receives them. No other code does this. Later filters still see the
+ * original request.
  *
- * @param forged removes the {@link AuthGuardSpec#headers} in every spelling, also from a trailer
- * @param answering the logins of the application that have paths of their own
+ * <p>Some login methods serve paths of their own, such as an OIDC callback. This filter also dispatches the requests
+ * for those paths.
+ *
+ * @param forged edits that remove the {@link AuthGuardSpec#headers} in every spelling, including from trailers
+ * @param answering the application's login methods that serve paths of their own
  */
 record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> answering) implements RequestFilter {
 
@@ -27,7 +31,7 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     private static final HeaderEdit NO_COOKIES = HeaderEdit.remove(COOKIE);
     static final HeaderEdit NO_PASSWORD = HeaderEdit.remove(BasicCredentials.HEADER);
 
-    /** A login with its {@link Login#ownPaths}. */
+    /** A login and the paths that it handles itself; see {@link Login#ownPaths}. */
     record Answering(LoginConfig config, Login login, List<String> paths) {}
 
     static AuthGuard of(AuthGuardSpec spec, Function<LoginConfig, Login> logins) {
@@ -112,7 +116,10 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
         }
     }
 
-    /** The cookies of some header lines, without those whose names have one of some beginnings. Null if there is no such cookie. */
+    /**
+     * Returns the cookies in the given header lines, except cookies whose name starts with one of {@code names}.
+     * Returns null if no cookie was removed.
+     */
     static @Nullable String without(List<String> lines, List<String> names) {
         StringBuilder kept = new StringBuilder();
         boolean removed = false;
@@ -141,8 +148,8 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     }
 
     /**
-     * Returns false, because this filter would remove the identity headers that the other application's filters have
-     * just set.
+     * Returns false. A rewritten request has come through another application, whose filters have already set the
+     * identity headers. Running this filter on the request would remove those headers.
      */
     @Override
     public boolean appliesToRewrittenRequests() {

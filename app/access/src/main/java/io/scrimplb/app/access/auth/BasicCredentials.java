@@ -6,13 +6,19 @@ import java.util.Arrays;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** The name and password in an {@code Authorization} header (RFC 7617). The password stays in the bytes that the client sent. */
+/**
+ * The user name and password from an {@code Authorization} header (RFC 7617). The password is kept as the raw bytes
+ * that the client sent.
+ */
 final class BasicCredentials {
 
     static final String HEADER = "authorization";
     private static final String SCHEME = "basic ";
 
-    /** Longer than any valid name. A request that waits keeps no more of its name, and of its password only what bcrypt reads. */
+    /**
+     * Names are truncated to this length, which exceeds any valid name, to bound the memory of a waiting request.
+     * Passwords are likewise truncated to the length that bcrypt reads.
+     */
     private static final int MAX_USER_BYTES = 1024;
 
     private final String user;
@@ -23,7 +29,7 @@ final class BasicCredentials {
         this.password = password;
     }
 
-    /** Those of a form. */
+    /** Creates credentials from the fields of a login form. */
     static BasicCredentials of(String user, String password) {
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
         return new BasicCredentials(user, Arrays.copyOf(bytes, Math.min(bytes.length, Bcrypt.MAX_PASSWORD_BYTES)));

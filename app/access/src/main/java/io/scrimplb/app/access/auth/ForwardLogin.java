@@ -26,23 +26,33 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forward auth: asks a service about each request, as Authelia, Authentik and oauth2-proxy expect it. The service is an upstream of the
- * proxy: one of the operator's applications, or one that this class makes for the host in the URL.
+ * Implements forward auth, which asks an external service such as Authelia, Authentik or oauth2-proxy to authorize each
+ * request. The service is reached through a proxy upstream, which is either one of the operator's applications or is
+ * created for the host in the URL.
  */
 final class ForwardLogin implements Login {
 
-    /** Long enough for a service that refreshes a token at its provider. */
+    /**
+     * Timeout for a request to the auth service. It leaves the service enough time to refresh a token at its identity
+     * provider.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** The sign-in page of oauth2-proxy has 9 KB. */
+    /** Maximum size of the service's response body. For comparison, the sign-in page of oauth2-proxy is 9 KB. */
     private static final int MAX_BODY_BYTES = 64 * 1024;
 
-    /** Questions without an answer. One client may have a quarter, which is more than a browser needs for a page. */
+    /**
+     * Maximum number of concurrent authorization requests. A single client may use a quarter of them, which is more
+     * than a browser needs to load a page.
+     */
     static final int MAX_IN_FLIGHT = 1024;
 
     private static final String SET_COOKIE = "Set-Cookie";
 
-    /** The service may have rules for paths, and would read this one differently from the application. */
+    /**
+     * The error reply for a path that the auth service and the application might interpret differently. Such a path
+     * could bypass the service's path-based access rules.
+     */
     private static final LocalReply DOT_SEGMENT = LocalReply.ambiguousPath(
             "the path is ambiguous: some servers would read part of it as a dot segment or a host name");
 
@@ -56,7 +66,7 @@ final class ForwardLogin implements Login {
     private final AtomicInteger inFlight = new AtomicInteger();
     private final Map<Long, Integer> ofClient = new ConcurrentHashMap<>();
 
-    /** Why the last question got no answer; null if it got one. */
+    /** The error from the last authorization request, or null if the service responded. */
     private volatile @Nullable LocalReply failure;
 
     private volatile boolean applicationMissing;
@@ -87,7 +97,8 @@ final class ForwardLogin implements Login {
             return DOT_SEGMENT;
         }
 
-        // A load balancer on the way would replace X-Forwarded-Host, or pass the question to whoever has that domain.
+        // Ask the auth service directly. A load balancer in between would overwrite X-Forwarded-Host, or would route
+        // the subrequest to whichever application owns the requested domain.
         var question = new Subrequest(
                 upstream,
                 target,
@@ -125,7 +136,8 @@ final class ForwardLogin implements Login {
             passOn(cookies, request);
             return null;
         }
-        // Not kept from the question, because the memory budget would not count that copy of the headers.
+        // Build the ForwardRequest a second time. It holds a copy of the headers, so keeping it while waiting for the
+        // auth service would use memory that the memory budget does not count.
         ForwardRequest asked = ForwardRequest.of(ParsedRequest.of(request));
         if (answer.status() == 401 && service.signIn().isPresent() && asked.opensPage()) {
             String back = URLEncoder.encode(asked.url(), StandardCharsets.ISO_8859_1);
@@ -139,7 +151,10 @@ final class ForwardLogin implements Login {
         return new LocalReply(answer.status(), cause, "", answer.headers(), answer.body());
     }
 
-    /** Removes each header again, because an earlier filter may have set it. */
+    /**
+     * Copies the identity headers from the service's response to the request. Each header is removed first, because an
+     * earlier filter may have set it.
+     */
     private void identify(List<HttpHeader> answered, FilteredRequest request) {
         for (String name : config.headers()) {
             request.editRequest(HeaderEdit.remove(name));
@@ -151,12 +166,15 @@ final class ForwardLogin implements Login {
         }
     }
 
-    /** Gives the client a renewed session, and keeps it out of caches, from which others could get it. */
+    /**
+     * Forwards renewed session cookies to the client, and disables caching so that they cannot leak to other clients.
+     */
     private static void passOn(List<HttpHeader> cookies, FilteredRequest request) {
         if (cookies.isEmpty()) {
             return;
         }
-        // This puts the stage of the filter rewrite first, so that it changes only the application's cookies.
+        // Call rewrite() for its side effect: it registers the stage that rewrites the response's cookies. That stage
+        // must run before the one below, so that it leaves the auth service's cookies unchanged.
         var unused = ParsedRequest.of(request).rewrite();
         request.addStage(response -> {
             cookies.forEach(cookie -> response.edit(HeaderEdit.add(SET_COOKIE, cookie.value())));

@@ -12,18 +12,21 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * What a service for forward auth learns about a request. It is made from what the client sent, so no filter can change it. The load
- * balancer alone says which resource is meant: no header of the client that could say so passes, not even from a trusted proxy.
+ * Describes a client request to a forward auth service. It is built from the original request, so filters cannot alter
+ * it.
  *
- * @param authority the host in lower case and without a dot at its end, with the port if the client has named one
- * @param target path and query as the application gets them, undecoded
- * @param passed the client's headers that the service gets
+ * <p>Headers such as {@code X-Original-URL} could trick the service into authorizing a different URL or method. They
+ * are dropped, even if they come from a trusted proxy.
+ *
+ * @param authority the lower-case host without a trailing dot, plus the port if the client specified it
+ * @param target the undecoded path and query, as the application receives them
+ * @param passed the client headers that are forwarded to the service
  */
 record ForwardRequest(String method, String scheme, String authority, String target, List<HttpHeader> passed) {
 
-    /** Beginnings of names, with a hyphen for each character that is no letter or digit. */
+    /** Name prefixes of the headers that are not forwarded. A hyphen matches any non-alphanumeric character. */
     private static final List<String> WITHHELD = List.of(
-            // Services take the resource, the method or the next page from these.
+            // A client could use these headers to give the auth service a false URL, method or redirect target.
             "x-original-",
             "x-rewrite-",
             "x-envoy-",
@@ -32,13 +35,17 @@ record ForwardRequest(String method, String scheme, String authority, String tar
             "x-method-override",
             "x-url-scheme",
             "x-scheme",
-            // These are about the application's content, and would change the form of the service's answer.
+            // These headers are meant for the application. If the auth service received them, they would change the
+            // format of its response.
             "content-",
             "if-",
             "range",
             "accept-encoding");
 
-    /** oauth2-proxy can be set to answer 200 to these, whatever they ask for (CVE-2026-34457). */
+    /**
+     * User agents for which oauth2-proxy can be configured to return 200 regardless of the requested path
+     * (CVE-2026-34457).
+     */
     private static final Pattern HEALTH_CHECKER =
             Pattern.compile("(?i)GoogleHC/|kube-probe/|ELB-HealthChecker/|scrimp-health-check");
 
@@ -87,13 +94,16 @@ record ForwardRequest(String method, String scheme, String authority, String tar
         return scheme + "://" + authority + target;
     }
 
-    /** Whether a person has opened a page, so that a redirect helps. */
+    /** Returns whether this is a browser navigation, for which a redirect to the sign-in page makes sense. */
     boolean opensPage() {
         return (method.equals("GET") || method.equals("HEAD"))
                 && HttpHeader.first(passed, "Accept").orElse("").contains("text/html");
     }
 
-    /** The headers of Traefik and Caddy, and those of nginx. The proxy adds the client's address. */
+    /**
+     * Returns the subrequest headers, following the conventions of Traefik, Caddy and nginx. The proxy adds the
+     * client's address.
+     */
     List<HttpHeader> headers(String serviceHost) {
         int colon = authority.lastIndexOf(':');
         String port = colon > authority.lastIndexOf(']') ? authority.substring(colon + 1) : "";
@@ -110,7 +120,7 @@ record ForwardRequest(String method, String scheme, String authority, String tar
         return all;
     }
 
-    /** Without the headers, which have secrets. */
+    /** Omits the headers, because they contain secrets. */
     @Override
     public String toString() {
         return method + " " + authority;

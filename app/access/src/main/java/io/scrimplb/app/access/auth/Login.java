@@ -11,45 +11,52 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of {@code logins} at work. It exists while an application uses it and its configuration stays equal. Thread-safe. Only the
- * filters run on event loops, but no method may block.
+ * A running login, created from one entry of the {@code logins} setting. It is discarded when no application uses it
+ * any more or when that entry changes. Thread-safe. No method may block, although only the filter methods run on event
+ * loops.
  */
 public interface Login extends AutoCloseable {
 
-    /** For a request that the login cannot judge now. */
+    /** The response sent when the login is temporarily unable to check a request. */
     LocalReply UNAVAILABLE =
             new LocalReply(503, ErrorCause.LOGIN_UNAVAILABLE, "the login is not available - please try again soon", 5);
 
     /**
-     * Judges a request to one of its domains, as {@link RequestFilter#apply} does. It sets the identity headers; those of the client are
-     * removed already.
+     * Authenticates a request to one of this login's domains and sets the identity headers. Follows the contract of
+     * {@link RequestFilter#apply}. Identity headers sent by the client have already been removed.
      */
     @Nullable
     LocalReply check(AuthSpec rule, FilteredRequest request);
 
     /**
-     * Path prefixes that it answers itself on the hosts that use it, whatever the conditions of the filter are. No application gets
-     * them there. They must differ from those of other logins, and never change.
+     * Returns the path prefixes that this login method serves itself, such as an OIDC callback. They must be constant,
+     * and no two login methods may share one.
+     *
+     * <p>On every host that uses this login method, requests for these paths never reach an application, regardless of
+     * the auth filter's conditions.
      */
     default List<String> ownPaths() {
         return List.of();
     }
 
-    /** Answers a request for one of its {@link #ownPaths} on one of its domains. Returns null only if it suspends the request. */
+    /**
+     * Handles a request for one of the {@link #ownPaths} on one of this login's domains. Returns null only if the
+     * request was suspended.
+     */
     default @Nullable LocalReply answer(FilteredRequest request) {
         return LocalReply.UNKNOWN_HOST;
     }
 
     /**
-     * The upstreams that the proxy needs for it. Asked for each spec.
+     * Returns the additional upstreams that this login needs. Called for each new spec.
      *
-     * @param applications those that the spec has
+     * @param applications the upstreams that are already in the spec
      */
     default List<UpstreamSpec> upstreams(List<UpstreamSpec> applications) {
         return List.of();
     }
 
-    /** Returns the problems of this login. The caller fills in the name of their subject. */
+    /** Returns the current problems of this login. The caller adds the login's name to each problem. */
     default List<Problem> problems() {
         return List.of();
     }

@@ -20,7 +20,10 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The upstream for the host in a login's URL. Its name is looked up regularly, like those of static backends. Thread-safe. */
+/**
+ * Provides the upstream for the host in a login's URL. As for static backends, the host name is resolved periodically.
+ * Thread-safe.
+ */
 final class LoginAddresses implements AutoCloseable {
 
     private static final int WEIGHT = 100;
@@ -29,10 +32,10 @@ final class LoginAddresses implements AutoCloseable {
     private final ConnectionSpec connection;
     private final StaticBackends lookups;
 
-    /** Null until the name servers have answered. */
+    /** The resolved addresses, or null until the first DNS lookup has finished. */
     private volatile @Nullable List<InetSocketAddress> found;
 
-    /** @param changed runs when {@link #upstream} has other endpoints, on any thread */
+    /** @param changed called on an arbitrary thread when the endpoints of {@link #upstream} change */
     LoginAddresses(String name, URI url, Runnable changed) {
         this.name = name;
         boolean https = url.getScheme().equalsIgnoreCase("https");
@@ -60,7 +63,7 @@ final class LoginAddresses implements AutoCloseable {
         return new UpstreamSpec(name, BalancePolicy.ROUND_ROBIN, endpoints, connection);
     }
 
-    /** Whether the name servers do not know the host. */
+    /** Returns true if the host name could not be resolved. */
     boolean isUnknown() {
         return List.of().equals(found);
     }

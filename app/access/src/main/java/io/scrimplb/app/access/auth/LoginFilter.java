@@ -11,10 +11,10 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Lets a login judge the requests to its domains, and refuses all others. */
+/** Authenticates requests with a login, and rejects requests for domains that the login does not cover. */
 record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements RequestFilter {
 
-    /** The status says why. */
+    /** The response sent when the login cannot be used. The reason is reported in the load balancer's status. */
     static final LocalReply UNUSABLE =
             new LocalReply(503, ErrorCause.LOGIN_UNAVAILABLE, "the application's login cannot be used here", 0);
 

@@ -8,8 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Leads the {@linkplain Login#ownPaths own paths} of logins to an application whose {@link AuthGuard} answers them. So they work on a host
- * where the protected application has only some paths, and no other application can claim them.
+ * Adds routes for the {@linkplain Login#ownPaths paths that a login method serves itself}, such as an OIDC callback.
+ * Each route leads to a protected application, whose {@link AuthGuard} handles the request.
+ *
+ * <p>Without these routes, an application that serves only {@code /shop} would never get its callback, and another
+ * application could claim that path.
  */
 final class LoginRoutes {
 
@@ -17,7 +20,7 @@ final class LoginRoutes {
 
     private LoginRoutes() {}
 
-    /** @param upstreams with their filters bound */
+    /** @param upstreams the upstreams, whose filters must already be bound */
     static List<RouteSpec> add(List<RouteSpec> routes, List<UpstreamSpec> upstreams) {
         Map<String, AuthGuard> guards = new HashMap<>();
         for (UpstreamSpec upstream : upstreams) {
@@ -32,7 +35,9 @@ final class LoginRoutes {
         }
         List<RouteSpec> added = new ArrayList<>();
         Map<Place, List<String>> taken = new HashMap<>();
-        // The operator's applications come first, because the filters of an application can change the login's answer.
+        // Route a login path, such as the OIDC callback, to the first application on the host that uses it. Visit the
+        // operator's applications before the tenants', because the chosen application's filters can modify the
+        // responses on that path.
         for (boolean ofTenant : List.of(false, true)) {
             for (RouteSpec route : routes) {
                 AuthGuard guard = guards.get(route.upstream());

@@ -30,16 +30,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A login by OpenID Connect: lets requests with a session pass, sends browsers to the provider, and answers the callback and the logout. */
+/**
+ * An OpenID Connect login. It admits requests that have a session, redirects other browsers to the provider, and
+ * handles the callback and logout paths.
+ */
 final class OidcLogin implements Login {
 
     /**
-     * Binds attempts to a browser. All its tabs use the cookie that is there. Tabs that begin at the same time make one each, with a random
-     * end of the name, so that none replaces another.
+     * Name prefix of the cookie that ties a login attempt to the browser that started it. A random suffix follows, so
+     * that two tabs that create the cookie at the same time do not overwrite each other's value.
      */
     private static final String BROWSER_COOKIE = LoginConfig.OWN_COOKIE + "-";
 
-    /** The random part of the name of such a cookie, with its value. */
+    /** Matches the random name suffix and the value of a browser cookie. */
     private static final Pattern BROWSER_ID = Pattern.compile("[\\w-]{8}=[\\w-]{35}");
 
     private static final int BROWSER_NAME_CHARS = 8;
@@ -166,7 +169,12 @@ final class OidcLogin implements Login {
                 });
     }
 
-    /** The state begins with the name of its cookie, so that a stranger cannot have it decrypted once for each of many cookies. */
+    /**
+     * Decrypts the login attempt in the {@code state} parameter, or returns null if it is invalid or expired.
+     *
+     * <p>Decryption needs a secret that is stored in a cookie. The first characters of {@code state} say which cookie.
+     * Trying every cookie instead would let an attacker waste CPU time by sending many of them.
+     */
     private @Nullable LoginAttempt attempt(String state, BrowserRequest browser, SessionKeys keys) {
         if (state.length() <= BROWSER_NAME_CHARS) {
             return null;
@@ -189,7 +197,10 @@ final class OidcLogin implements Login {
                                 sessions.cookieName(), keys.seal(session, browser.site()), config.sessionTime()));
     }
 
-    /** Only a form of the same origin logs out. Anything else gets that form, so other sites cannot log a user out. */
+    /**
+     * Logs the user out on a same-origin POST. Any other request gets the logout form, so that other sites cannot log a
+     * user out.
+     */
     private @Nullable LocalReply logOut(FilteredRequest request, BrowserRequest browser) {
         if (!browser.methodIs("POST") || browser.isCrossOrigin()) {
             Sessions.Known known = sessions.of(browser);
@@ -209,7 +220,7 @@ final class OidcLogin implements Login {
                         .withHeader("Set-Cookie", later.setCookie(sessions.cookieName(), "", Duration.ZERO)));
     }
 
-    /** Makes a reply on the event loop. */
+    /** Builds the reply on the event loop once the provider has responded. */
     private interface Continuation<T> {
         /** @param result null if the provider has failed */
         LocalReply reply(BrowserRequest browser, @Nullable T result);
@@ -224,7 +235,10 @@ final class OidcLogin implements Login {
         return null;
     }
 
-    /** Undoes what the application's filters do to the headers of a reply. They could drop its cookie, cache it, or lead a code elsewhere. */
+    /**
+     * Restores the reply's headers after the application's filters have run. The filters could otherwise drop the
+     * cookie, make the reply cacheable or redirect an authorization code elsewhere.
+     */
     private static LocalReply unchanged(FilteredRequest request, LocalReply reply) {
         request.addStage(response ->
                 reply.headers().forEach(header -> response.edit(HeaderEdit.set(header.name(), header.value()))));

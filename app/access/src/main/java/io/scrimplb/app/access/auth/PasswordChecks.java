@@ -32,8 +32,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes the passwords of all applications on one worker, which uses a quarter of one processor at most. Remembers right passwords.
- * Thread-safe. A request with a known password takes no lock; others take one that nobody holds for more than microseconds.
+ * Verifies the passwords of all applications on one worker, which uses at most a quarter of one CPU, and caches
+ * successful checks. Thread-safe. Cache hits are lock-free; other requests take a lock that is only held for
+ * microseconds.
  */
 public final class PasswordChecks implements AutoCloseable {
     public static final Descriptor PASSWORD_CHECKS = new Descriptor(
@@ -41,35 +42,48 @@ public final class PasswordChecks implements AutoCloseable {
             "Password checks that missed the cache, by result: right, wrong, or refused because too many"
                     + " checks were queued.");
 
-    /** The worker earns a nanosecond of hashing in so many. */
+    /** The worker may spend {@code 1/SHARE} of the elapsed time on hashing. */
     private static final int SHARE = 4;
 
-    /** Hashing time that it can save up, so that people who log in at the same time don't wait. */
+    /**
+     * Maximum unused CPU budget for password hashing that the worker can save up while idle. The saved budget lets
+     * several users log in at once without being throttled.
+     */
     private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A hash seems to take longer if the process is paused meanwhile. The rest after it must not outlast those who wait. */
+    /**
+     * Maximum time deducted from the CPU budget for one hash. After each hash, the worker rests in proportion to the
+     * time deducted. Without this cap, a process pause during a hash could make the worker rest until all queued
+     * requests had timed out.
+     */
     private static final long MAX_CHARGE_NANOS = MAX_WAIT_NANOS / SHARE;
 
-    /** Right passwords that are remembered for the operator, and for each tenant; about 70 bytes each. */
+    /**
+     * Maximum number of cached correct passwords for the operator; each tenant has a separate limit. An entry takes
+     * about 70 bytes.
+     */
     private static final int MAX_KNOWN = 8192;
 
     private static final int MAX_KNOWN_OF_TENANT = 1024;
 
-    /** New hashes that may wait. Only operators ask for them. */
+    /** Maximum number of pending requests to hash a new password. Only operators can make these requests. */
     static final int MAX_NEW_HASHES = 8;
 
     /**
-     * A keyed hash of everything that an attempt depends on. It includes the client, or anybody could try passwords against the remembered
-     * ones as fast as the network allows.
+     * The key in the cache of correct passwords: a keyed hash of all inputs to a password check.
+     *
+     * <p>The client address is one of the inputs. Without it, an attacker could test guesses against the real user's
+     * cache entry, which is much faster than bcrypt.
      */
     record Fingerprint(long high, long low) {}
 
     /**
-     * One password of one client.
+     * A password submitted by a client.
      *
-     * @param hash for an unknown user that of another one, so that the check takes as long
+     * @param hash the user's password hash. For an unknown user, another user's hash is used so that the check takes
+     *     equally long
      */
     record Guess(
             AuthSpec rule,
@@ -93,7 +107,7 @@ public final class PasswordChecks implements AutoCloseable {
         }
     }
 
-    /** A guess, and the requests that wait for its verdict. */
+    /** A submitted password and the requests that are waiting for the result of its check. */
     private static final class Attempt {
         private final Guess guess;
         private final long sinceNanos;
@@ -112,7 +126,7 @@ public final class PasswordChecks implements AutoCloseable {
     private final Map<Verdict, LongAdder> counts = new EnumMap<>(Verdict.class);
     private final byte[] key = new byte[16];
 
-    /** By tenant, so that none can displace the users of another. */
+    /** The cache of correct passwords, partitioned by tenant so that one tenant cannot evict another tenant's users. */
     private final Map<String, Set<Fingerprint>> known = new ConcurrentHashMap<>();
 
     // Guarded by this.
@@ -122,11 +136,11 @@ public final class PasswordChecks implements AutoCloseable {
 
     private final AtomicInteger newHashes = new AtomicInteger();
 
-    // Only for the worker.
+    // Accessed only on the worker thread.
     private long creditNanos = BURST_NANOS;
     private long creditedNanos;
 
-    /** @param matches whether a password has a hash */
+    /** @param matches tests whether a password matches a hash */
     PasswordChecks(AuthContext context, LongSupplier nanoTime, BiPredicate<byte[], String> matches) {
         this.context = context;
         this.worker = context.workers().apply("passwords");
@@ -139,7 +153,11 @@ public final class PasswordChecks implements AutoCloseable {
         }
     }
 
-    /** @param fixed what identifies the user and the hash. The first byte of the password must not look like a part of it */
+    /**
+     * Computes the key under which a correct password is cached.
+     *
+     * @param fixed bytes that identify the user and their password hash
+     */
     Fingerprint fingerprint(InetAddress client, byte[] fixed, byte[] password) {
         byte[] head = ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
                 .putLong(ClientAddresses.network(client))
@@ -149,21 +167,21 @@ public final class PasswordChecks implements AutoCloseable {
         return new Fingerprint(result.getLong(), result.getLong());
     }
 
-    /** Whether this client has given this password before, and it was right. */
+    /** Returns whether this password has already been verified for this client. */
     boolean isKnown(String tenant, Fingerprint fingerprint) {
         Set<Fingerprint> ofTenant = known.get(tenant);
         return ofTenant != null && ofTenant.contains(fingerprint);
     }
 
-    /** Forgets the passwords of all other tenants. */
+    /** Discards the cached passwords of every tenant that is not in {@code tenants}. */
     void retain(Set<String> tenants) {
         known.keySet().retainAll(tenants);
     }
 
     /**
-     * Checks a password. Equal guesses at the same time share one check.
+     * Checks a password. Identical concurrent attempts share a single check.
      *
-     * @param listener gets the verdict on any thread, also before this returns; must not block
+     * @param listener receives the verdict on any thread, possibly before this method returns; must not block
      */
     synchronized void check(Guess guess, Consumer<Verdict> listener) {
         Attempt equal = undecided.get(id(guess));
@@ -192,7 +210,10 @@ public final class PasswordChecks implements AutoCloseable {
         }
     }
 
-    /** Forgets a listener whose client has gone. The attempt keeps its place, and still counts if it is wrong. */
+    /**
+     * Removes the listener of a disconnected client. The attempt stays in the queue and still counts as a failure if
+     * the password is wrong.
+     */
     synchronized void abandon(Guess guess, Consumer<Verdict> listener) {
         Attempt attempt = undecided.get(id(guess));
         if (attempt != null) {
@@ -204,7 +225,10 @@ public final class PasswordChecks implements AutoCloseable {
         return List.of(guess.tenant(), guess.fingerprint());
     }
 
-    /** Makes the hash of a new password, within the same share of the processor. Empty if too many wait. */
+    /**
+     * Hashes a new password, using the same CPU budget as password checks. The result is empty if too many requests are
+     * pending.
+     */
     CompletableFuture<Optional<String>> hash(byte[] password) {
         if (newHashes.incrementAndGet() > MAX_NEW_HASHES) {
             newHashes.decrementAndGet();
@@ -224,7 +248,10 @@ public final class PasswordChecks implements AutoCloseable {
         return made;
     }
 
-    /** Returns the present time. */
+    /**
+     * Refills the CPU budget for password hashing in proportion to the time since the last call, and returns the
+     * current time.
+     */
     private long earnCredit() {
         long now = nanoTime.getAsLong();
         creditNanos = Math.min(BURST_NANOS, creditNanos + (now - creditedNanos) / SHARE);

@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Asks for a name and a password (RFC 7617). The application gets the name, and never the password. */
+/** Implements HTTP Basic authentication (RFC 7617). The application receives the user name but never the password. */
 final class PasswordFilter implements RequestFilter {
 
     private static final LocalReply UNAUTHORIZED = new LocalReply(
@@ -27,7 +27,7 @@ final class PasswordFilter implements RequestFilter {
     private static final LocalReply TOO_MANY =
             new LocalReply(429, ErrorCause.RATE_LIMIT, "too many login attempts - please try again soon", 5);
 
-    /** @param identity its name and hash, for the fingerprint */
+    /** @param identity the user's name and hash, used as input to the fingerprint */
     private record User(String hash, byte[] identity, HeaderEdit header) {}
 
     private final AuthSpec rule;
@@ -72,7 +72,11 @@ final class PasswordFilter implements RequestFilter {
         return new PasswordChecks.Guess(rule, client, sent, hash, user != null, fingerprint);
     }
 
-    /** The same name always gets the same hash, and so the same cost. An attacker cannot tell which. */
+    /**
+     * Picks a real user's hash to check when the user name is unknown, so that the response time does not reveal
+     * whether a user exists. A given name always gets the same hash and therefore takes the same time, but an attacker
+     * cannot predict which hash.
+     */
     private String standIn(String name) {
         long choice = checks.fingerprint(InetAddress.getLoopbackAddress(), identity(name, ""), new byte[0])
                 .low();
@@ -90,7 +94,7 @@ final class PasswordFilter implements RequestFilter {
         return null;
     }
 
-    /** A request that waits for its verdict. */
+    /** A request that is suspended until its password has been checked. */
     private final class Waiting implements Consumer<Passwords.Verdict> {
         private final PasswordChecks.Guess guess;
         private final @Nullable User user;
@@ -117,7 +121,9 @@ final class PasswordFilter implements RequestFilter {
         }
     }
 
-    /** Checks nothing, or those who may ask could try passwords. */
+    /**
+     * Previews the filter without verifying the password, because previews could otherwise be used to guess passwords.
+     */
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {
         if (credentials(request) == null) {

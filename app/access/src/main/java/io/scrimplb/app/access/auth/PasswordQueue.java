@@ -11,21 +11,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which password is hashed next, and which is refused. Tenants take turns by the time that their hashes have used. Within a tenant,
- * the client with the fewest failed attempts comes first, so that a user gets past those who guess. Has no thread and no clock; not
- * thread-safe.
+ * Decides which password to check next and which attempts to reject. Hashing time is shared fairly between tenants.
+ * Within a tenant, the client with the fewest failed attempts goes first, which gives legitimate users priority over
+ * attackers. Uses no thread or clock. Not thread-safe.
  *
- * @param <T> an attempt
+ * @param <T> the type of an attempt
  */
 final class PasswordQueue<T> {
 
-    /** Waiting attempts of one tenant. */
+    /** Maximum number of queued attempts per tenant. */
     static final int MAX_WAITING = 32;
 
-    /** Waiting attempts of one client. Several people may share an address. */
+    /** Maximum number of queued attempts per client. Allows for several users who share an address. */
     static final int MAX_OF_CLIENT = 4;
 
-    /** Clients whose attempts are counted, over all tenants; about 100 bytes each. */
+    /** Maximum number of tracked clients across all tenants. Each takes about 100 bytes. */
     private static final int MAX_CLIENTS = 8192;
 
     private record Client(String tenant, long address) {}
@@ -39,16 +39,22 @@ final class PasswordQueue<T> {
 
     private final Map<String, Line<T>> lines = new LinkedHashMap<>();
 
-    /** Attempts since the last right password. The client that was not seen for longest comes first. */
+    /** Number of attempts by each client since its last correct password, least recently seen client first. */
     private final Map<Client, Integer> strikes = new LinkedHashMap<>();
 
-    /** The time that the tenant of the latest attempt had used. A tenant that has paused begins here, and has nothing saved up. */
+    /**
+     * The total hashing time of the most recently scheduled tenant.
+     *
+     * <p>The tenant with the lowest total always goes next, so a tenant that was idle for long could monopolize the
+     * worker. To prevent that, its total is raised to this value when it becomes active.
+     */
     private long floorNanos;
 
     /**
-     * Whether a client has room for another attempt. If not, this one counts against it.
+     * Returns whether a client may queue another password attempt. Each call lowers the client's priority in the queue,
+     * even if it returns false.
      *
-     * @param client its address, or its network for IPv6
+     * @param client the client's address, or its network for IPv6
      */
     boolean admits(String tenant, long client) {
         Client key = new Client(tenant, client);
@@ -62,7 +68,10 @@ final class PasswordQueue<T> {
                 || line.waiting.stream().filter(one -> one.client.equals(key)).count() < MAX_OF_CLIENT;
     }
 
-    /** Adds an attempt. If the tenant has too many, returns the one that has to go, which may be this one. */
+    /**
+     * Queues an attempt. If the tenant's queue overflows, returns the evicted attempt, which may be the attempt just
+     * added.
+     */
     @Nullable
     T add(String tenant, long client, T attempt) {
         Line<T> line = lines.computeIfAbsent(tenant, first -> new Line<>());
@@ -78,7 +87,7 @@ final class PasswordQueue<T> {
         return line.waiting.remove(worst).attempt;
     }
 
-    /** Removes the attempt whose turn it is; null if none waits. */
+    /** Removes and returns the next attempt, or null if the queue is empty. */
     @Nullable
     T next() {
         lines.values().removeIf(line -> line.waiting.isEmpty() && line.usedNanos <= floorNanos);
@@ -95,7 +104,10 @@ final class PasswordQueue<T> {
         return best.attempt;
     }
 
-    /** Charges the attempt from {@link #next} to its tenant. */
+    /**
+     * Records that the attempt returned by {@link #next} has been checked, and adds the time taken to its tenant's
+     * total hashing time.
+     */
     void done(String tenant, long client, long nanos, boolean right) {
         Objects.requireNonNull(lines.get(tenant)).usedNanos += nanos;
         if (right) {
@@ -103,7 +115,7 @@ final class PasswordQueue<T> {
         }
     }
 
-    /** Removes and returns some attempts. */
+    /** Removes and returns the attempts that match the predicate. */
     List<T> remove(Predicate<T> which) {
         List<T> removed = new ArrayList<>();
         for (Line<T> line : lines.values()) {

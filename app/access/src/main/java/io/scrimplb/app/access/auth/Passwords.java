@@ -9,19 +9,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Checks and hashes passwords for the console, with the queue, the limits and the bans of the filter {@code auth}. Thread-safe; never blocks. */
+/**
+ * Checks and hashes passwords for the console, using the same queue, limits and bans as the {@code auth} filter.
+ * Thread-safe; never blocks.
+ */
 public final class Passwords {
-    /** The console takes turns with the applications, so those who guess at a site do not delay its login. */
+    /**
+     * Makes the console count as a separate tenant in the queue of password checks. A flood of guesses against an
+     * application then does not delay console logins.
+     */
     private static final AuthSpec.Scope CONSOLE =
             new AuthSpec.Scope(RoutingHints.CONSOLE_UPSTREAM, true, Optional.empty());
 
-    /** What came of a check. */
+    /** The result of a password check. */
     public enum Verdict {
         RIGHT,
         WRONG,
         /** The client has too many attempts waiting. */
         TOO_MANY,
-        /** All clients together have. */
+        /** Too many attempts are waiting across all clients. */
         BUSY
     }
 
@@ -31,7 +37,7 @@ public final class Passwords {
         this.checks = checks;
     }
 
-    /** @param hashes by user name; not empty */
+    /** @param hashes password hashes keyed by user name; must not be empty */
     public CompletableFuture<Verdict> check(
             Map<String, String> hashes, String user, String password, InetAddress client) {
         var filter = new PasswordFilter(new AuthSpec(hashes, "", List.of(), List.of(), CONSOLE), checks);
@@ -41,8 +47,8 @@ public final class Passwords {
     }
 
     /**
-     * @param password at most {@link Bcrypt#MAX_PASSWORD_BYTES}
-     * @return empty if too many wait
+     * @param password at most {@link Bcrypt#MAX_PASSWORD_BYTES} bytes
+     * @return the hash, or empty if too many requests are pending
      */
     public CompletableFuture<Optional<String>> hash(byte[] password) {
         return checks.hash(password);

@@ -107,7 +107,7 @@ public record BanCommands(CommandContext context) {
         });
     }
 
-    /** Sends one part of a list. */
+    /** Sends one batch of addresses, starting at index {@code from}. */
     private static JsonNode send(
             ProcessApi process, String resource, List<Network> all, int from, Optional<String> length) {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
@@ -161,7 +161,7 @@ public record BanCommands(CommandContext context) {
         });
     }
 
-    /** Page by page, because the whole list may not fit into the memory of a command. */
+    /** Prints the bans page by page, because the whole list may not fit in the CLI's memory. */
     private void print(ProcessApi process, String query, boolean json) {
         BanResources.Page page = process.get(BANS + query, BanResources.Page.class);
         StringBuilder text = new StringBuilder(
@@ -205,7 +205,10 @@ public record BanCommands(CommandContext context) {
         return addresses;
     }
 
-    /** Not a converter, because picocli calls an optional argument unexpected if its converter refuses it. */
+    /**
+     * Parses the address arguments. A picocli converter would give a misleading error: it would report a malformed
+     * address as an unexpected argument.
+     */
     private static List<Network> given(PositionalParamSpec addresses) {
         try {
             return Objects.requireNonNullElse(addresses.<List<String>>getValue(), List.<String>of()).stream()

@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** {@code scrimp console}. */
+/** Implements {@code scrimp console}, which prints a login link for the console. */
 public record ConsoleCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
@@ -51,7 +51,10 @@ public record ConsoleCommand(CommandContext context) {
         return text;
     }
 
-    /** Only the link goes to the standard output. The rest is needed also without a terminal, as with {@code ssh HOST scrimp console}. */
+    /**
+     * Prints the link to standard output, and notes on how to use it to standard error. The notes are printed even
+     * without a terminal, because a user who runs {@code ssh HOST scrimp console} needs them too.
+     */
     private void print(SessionResources.Link link) {
         context.out().println(link.url());
         context.out().flush();
@@ -65,7 +68,10 @@ public record ConsoleCommand(CommandContext context) {
                                 + sshTarget()));
     }
 
-    /** The user and the address with which this shell was reached, as far as sudo has left them. */
+    /**
+     * Returns the user and host of the current SSH session, to the extent that sudo has preserved them in the
+     * environment.
+     */
     private static String sshTarget() {
         Map<String, String> environment = System.getenv();
         String[] connection = environment.getOrDefault("SSH_CONNECTION", "").split(" ", -1);

@@ -8,7 +8,10 @@ import io.scrimplb.app.core.cli.PasswordPrompt;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** {@code scrimp hash-password}. It takes no password as an argument, which other users and the shell's history would see. */
+/**
+ * Implements {@code scrimp hash-password}. The password is not accepted as an argument, because it would be visible to
+ * other users and in the shell history.
+ */
 public record HashPasswordCommand(CommandContext context) {
 
     public CommandSpec spec() {
@@ -20,7 +23,8 @@ public record HashPasswordCommand(CommandContext context) {
                 "",
                 "Example:  scrimp hash-password",
                 "          \"filters\": [ { \"auth\": { \"users\": { \"anna\": \"HASH\" } } } ]");
-        // This takes whatever arguments somebody writes anyway, so that no error message repeats them.
+        // Accept arguments here and reject them below. If a user passes the password as an argument, picocli's own
+        // error message would print it.
         PositionalParamSpec arguments = PositionalParamSpec.builder()
                 .arity("0..*")
                 .type(String[].class)

@@ -5,12 +5,12 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * When failed logins lead to a ban.
+ * Settings for banning clients after failed logins.
  *
- * @param failures so many in quick succession cause a ban; at least 2
- * @param period time in which as many failures are forgiven
- * @param duration length of the ban
- * @param except clients whose failures do not count
+ * @param failures the number of failures in quick succession that triggers a ban; at least 2
+ * @param period how long it takes a client's failure count to decay from {@code failures} to zero
+ * @param duration the length of the ban
+ * @param except clients whose failures are not counted
  */
 public record AutoBanConfig(int failures, Duration period, Duration duration, List<AddressRange> except) {
     public AutoBanConfig {

@@ -15,28 +15,31 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Where the console is served, and who may log in. A session names the rule that has let its user in, and ends with that rule.
+ * Settings for where the console is served and who may log in. Each user, email or group entry of a role is called a
+ * rule. A session records the rule that admitted its user, and ends when that rule is removed.
  *
- * @param roles the operators first
- * @param sessionTimes how long the sessions of each rule last
+ * @param roles the people in each role, operators first
+ * @param sessionTimes the session lifetime for each rule
  */
 public record ConsoleConfig(
         Optional<String> domain, Optional<LoginConfig> login, List<People> roles, Map<String, Duration> sessionTimes)
         implements RoutingHints {
-    /** How long a session lasts that began with forward auth. OpenID Connect has its {@code session-time}. */
+    /**
+     * Lifetime of a session started through forward auth. OpenID Connect uses its {@code session-time} setting instead.
+     */
     private static final Duration FORWARD_SESSION_TIME = Duration.ofHours(12);
 
     private static final int MAX_NAME_CHARS = 64;
 
     /**
-     * The people who have one role. It is enough to match one entry of any list.
+     * The people who have a particular role. A person has the role if any of the lists has a matching entry.
      *
      * @param users bcrypt hashes by name
      * @param emails as in {@link AuthSpec}
      */
     public record People(boolean operators, Map<String, String> users, List<String> emails, List<String> groups) {}
 
-    /** @param roles the operators first */
+    /** @param roles the people in each role, operators first */
     static ConsoleConfig of(Optional<String> domain, Optional<LoginConfig> login, List<People> roles) {
         Duration ofLogin = login.isPresent() && login.get().kind() instanceof LoginConfig.Oidc oidc
                 ? oidc.sessionTime()
@@ -57,19 +60,22 @@ public record ConsoleConfig(
         return domain;
     }
 
-    /** The bcrypt hashes of all users, by name. */
+    /** Returns the bcrypt hashes of all users, keyed by name. */
     public Map<String, String> hashes() {
         Map<String, String> hashes = new HashMap<>();
         roles.forEach(people -> hashes.putAll(people.users()));
         return Map.copyOf(hashes);
     }
 
-    /** How long the sessions of a rule last; empty if the file does not have it any more. */
+    /**
+     * Returns the lifetime of the sessions granted by a user, email or group entry, which {@code rule} identifies.
+     * Returns empty if the entry is no longer configured.
+     */
     public Optional<Duration> sessionTime(String rule) {
         return Optional.ofNullable(sessionTimes.get(rule));
     }
 
-    /** The user of a name, whose password has been checked. */
+    /** Returns the user with the given name. The caller must already have verified the password. */
     public Optional<User> withPassword(String name) {
         return roles.stream()
                 .filter(people -> people.users().containsKey(name))
@@ -78,9 +84,9 @@ public record ConsoleConfig(
     }
 
     /**
-     * The user whom the login has identified; empty if no role has them.
+     * Returns the console user for an identity reported by the login, or empty if it matches no role.
      *
-     * @param email in lower case; may be empty
+     * @param email the lower-case address; may be empty
      */
     public Optional<User> fromLogin(String name, String email, List<String> groups) {
         String allowed = name.replaceAll("^[^\\p{L}\\p{N}]+", "").replaceAll("[^\\p{L}\\p{N}._@+-]", "_");
@@ -103,7 +109,12 @@ public record ConsoleConfig(
         return "ConsoleConfig[domain=" + domain + "]";
     }
 
-    /** The rule contains the hash, so changing a password ends its sessions. */
+    /**
+     * Returns an ID for the configuration entry of a user who logs in with a password.
+     *
+     * <p>Each session records this ID, and ends when no entry has that ID any more. Changing the password changes the
+     * ID, and so logs the user out.
+     */
     private static String passwordRule(People people, String name) {
         return rule(people, "user " + name + " " + people.users().get(name));
     }

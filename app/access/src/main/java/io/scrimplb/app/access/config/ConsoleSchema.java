@@ -89,7 +89,8 @@ public final class ConsoleSchema implements ConfigSection {
 
     @Override
     public void check(Values console, Values root, ProblemList problems) {
-        // These checks convert the logins and the roles, which needs valid values.
+        // Skip the remaining checks if there are already errors, because they build the login and role objects, which
+        // requires valid values.
         if (!problems.isEmpty()) {
             return;
         }

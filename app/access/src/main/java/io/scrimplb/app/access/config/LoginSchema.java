@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 
 /** The keys of {@code logins}. */
 public final class LoginSchema implements ConfigSection {
-    /** The converted section. */
+    /** The parsed {@code logins} section. */
     private record Logins(List<LoginConfig> logins) implements RoutingHints {}
 
     private static final ScalarType<String> COOKIE = new ScalarType<>("cookie name", text -> {
@@ -201,7 +201,7 @@ public final class LoginSchema implements ConfigSection {
         return new Logins(logins(root));
     }
 
-    /** Converts the logins of a configuration without problems. */
+    /** Returns the logins from a configuration that has passed validation. */
     static List<LoginConfig> logins(Values root) {
         List<LoginConfig> all = new ArrayList<>();
         for (Values login : root.need(ScrimpSchema.LOAD_BALANCER_CONFIG).need(LOGINS)) {

@@ -9,16 +9,16 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Certificates from an ACME authority.
+ * Settings for obtaining certificates from an ACME CA.
  *
- * @param email empty unless the file itself turns automatic certificates on
- * @param directory URL of the authority's directory; empty for Let's Encrypt
- * @param authorityRoots PEM file with the root certificates that the TLS certificate of the authority is checked with;
- *     empty for those of Java
- * @param dns where the records of DNS-01 are created
- * @param dnsHook program that creates them instead
- * @param check whether to check before an order that the name leads to this load balancer
- * @param httpPort port to which the authority connects for HTTP-01, 1 to 65535
+ * @param email the contact address; empty unless the configuration file enables automatic certificates
+ * @param directory the CA's directory URL; empty for Let's Encrypt
+ * @param authorityRoots a PEM file with the roots used to verify the CA's TLS certificate; empty to use Java's trust
+ *     store
+ * @param dns the provider at which DNS-01 records are created
+ * @param dnsHook a program that creates the DNS-01 records instead
+ * @param check whether to verify before ordering that the name points to this load balancer
+ * @param httpPort the port to which the CA connects for HTTP-01, from 1 to 65535
  */
 public record AcmeConfig(
         Optional<String> email,
@@ -30,7 +30,10 @@ public record AcmeConfig(
         boolean check,
         int httpPort)
         implements RoutingHints {
-    /** Returns the section {@code acme}, or its defaults, with which the document {@code defaults/acme} can order certificates. */
+    /**
+     * Returns the {@code acme} section, or its defaults if it is absent. The defaults apply when only the {@code
+     * defaults/acme} document enables certificates.
+     */
     public static AcmeConfig of(LoadBalancerConfig config) {
         return config.section(AcmeConfig.class)
                 .orElse(new AcmeConfig(
@@ -51,7 +54,10 @@ public record AcmeConfig(
 
     /** How to prove control of a host name. */
     public enum Challenge {
-        /** DNS-01 for wildcards. Otherwise HTTP-01, TLS-ALPN-01 and, with {@code dns}, DNS-01 in turn. */
+        /**
+         * Chooses the challenge type automatically. Wildcard names use DNS-01. Other names try HTTP-01, then
+         * TLS-ALPN-01, and then DNS-01 if {@code dns} is configured.
+         */
         AUTO,
         /** A file below {@code http://HOST/.well-known/acme-challenge/} (RFC 8555, 8.3). */
         HTTP_01,

@@ -92,7 +92,7 @@ public final class AcmeSchema implements ConfigSection {
         return Place.CERTIFICATES;
     }
 
-    /** {@code --acme} also agrees to the terms of the authority. */
+    /** Converts {@code --acme} to settings. The flag also accepts the CA's terms of service. */
     @Override
     public Optional<Mapping> fromFlags(Overrides flags) {
         if (flags.acme().isEmpty()) {
@@ -121,7 +121,8 @@ public final class AcmeSchema implements ConfigSection {
                     acme.path(DNS),
                     "is required with challenge dns-01; configure your DNS provider there, or set dns-hook");
         }
-        // Any port with plain HTTP will do, because a proxy in front may forward port 80 to it.
+        // HTTP-01 needs a plain HTTP port. The CA always connects to port 80, but accept any port number, because a
+        // proxy in front may forward port 80 to it.
         if (acme.is(CHALLENGE, AcmeConfig.Challenge.HTTP_01::equals) && !TlsSchema.answersPlainHttp(balancer)) {
             problems.add(
                     acme,
@@ -140,7 +141,10 @@ public final class AcmeSchema implements ConfigSection {
         }
     }
 
-    /** Whether the keys ask for certificates. Otherwise they only say how certificates would be ordered. */
+    /**
+     * Returns whether the section enables automatic certificates, as opposed to only configuring how they would be
+     * ordered.
+     */
     private static boolean isOn(Values acme) {
         return acme.has(EMAIL) || acme.has(TERMS);
     }

@@ -24,16 +24,18 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Presents a {@link BoundedHttpClient} as the JDK class that acme4j demands. The JDK's
- * own timeout ends with the response head. A caller that reads the body as a stream, as acme4j does, would wait for
- * ever if the connection went silent, and on JDK 17 no interrupt ends that (JDK-8294047). Thread-safe.
+ * Adapts a {@link BoundedHttpClient} to the JDK class that acme4j requires, so that the timeout covers the whole
+ * response. Thread-safe.
+ *
+ * <p>The JDK's own timeout covers only the headers. If the body stalled, acme4j would wait forever, and on JDK 17 it
+ * could not even be interrupted (JDK-8294047).
  */
 final class Acme4jHttpClient extends HttpClient {
 
     private final HttpClient client;
     private final Duration longest;
 
-    /** @param longest time from the request to the end of the response */
+    /** @param longest the timeout for the entire exchange, including the response body */
     Acme4jHttpClient(HttpClient client, Duration longest) {
         this.client = client;
         this.longest = longest;
@@ -49,8 +51,8 @@ final class Acme4jHttpClient extends HttpClient {
                             status -> BoundedHttpClient.MAX_BYTES,
                             (head, body) -> pass(body, handler.apply(head)));
         } catch (InterruptedIOException e) {
-            // acme4j reports this as a network error. The thread's flag stays set, so the order knows that it was
-            // stopped.
+            // Leave the thread's interrupt flag set. acme4j turns this exception into a network error, so its caller
+            // needs the flag to recognize the interruption.
             throw new InterruptedException();
         } catch (IOException e) {
             if (e.getCause() instanceof TimeoutException) {

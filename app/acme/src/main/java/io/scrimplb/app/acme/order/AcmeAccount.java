@@ -20,13 +20,14 @@ import java.util.Base64;
 import java.util.Comparator;
 
 /**
- * The account at the authority, one for the whole cluster. {@link #toString} does not show the key.
+ * The ACME account, which the whole cluster shares. {@link #toString} omits the key.
  *
- * @param location its URL at the authority
+ * @param location the account's URL at the CA
  */
 record AcmeAccount(URL location, KeyPair pair, Instant created) {
     /**
-     * The greater one is used by all load balancers if both sides of a partition made an account: it is the older one.
+     * Ranks older accounts higher. If both sides of a partition created an account, all load balancers use the
+     * higher-ranked account.
      */
     static final Comparator<AcmeAccount> BETTER = Comparator.comparing(AcmeAccount::created)
             .reversed()
@@ -38,7 +39,10 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
         return JdkCrypto.sha256(pair.getPublic().getEncoded());
     }
 
-    /** Identifies the account among load balancers: the beginning of the SHA-256 of its public key. */
+    /**
+     * Returns the ID by which load balancers refer to this account, which is a prefix of the SHA-256 hash of its public
+     * key.
+     */
     String shortName() {
         return Base64.getUrlEncoder()
                 .withoutPadding()
@@ -54,7 +58,9 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
         return JSON.text(json);
     }
 
-    /** @throws GeneralSecurityException if the text is no account; the message contains nothing of it */
+    /**
+     * @throws GeneralSecurityException if the text is not a valid account; the message never contains any of the text
+     */
     static AcmeAccount read(String text) throws GeneralSecurityException {
         try {
             JsonNode json = JSON.readTree(text);

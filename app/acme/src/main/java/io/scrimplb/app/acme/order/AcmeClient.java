@@ -36,15 +36,15 @@ import org.shredzone.acme4j.provider.GenericAcmeProvider;
 import org.shredzone.acme4j.toolbox.JSONBuilder;
 
 /**
- * The client of the authority, built on acme4j. Each call blocks for some minutes at most. Thread-safe.
+ * An ACME client built on acme4j. Each call may block for a few minutes. Thread-safe.
  *
- * <p>Some parts of acme4j need BouncyCastle, which this program does not include. They are replaced here: the signing
- * request, and the name of a certificate in renewal information.
+ * <p>Signing requests and the certificate IDs for renewal information are implemented here, because acme4j needs
+ * BouncyCastle for them and this program does not include it.
  */
 final class AcmeClient {
-    /** To connect, and again for the response head. */
+    /** Timeout for connecting and, separately, for receiving the response headers. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    /** For a request with its whole response. */
+    /** Timeout for an entire request and response. */
     private static final Duration LONGEST = TIMEOUT.multipliedBy(2);
 
     /** authorityKeyIdentifier (RFC 5280, 4.2.1.1). */
@@ -65,8 +65,8 @@ final class AcmeClient {
     }
 
     /**
-     * Creates an account and agrees to the terms of service, which the configuration requires. Returns an existing
-     * account of this key.
+     * Creates an account, or returns the existing account for this key. This accepts the CA's terms of service, so the
+     * operator must have agreed to them in the configuration.
      */
     AcmeAccount createAccount(KeyPair pair, Instant now) throws AcmeException, IOException {
         Login login = new AccountBuilder()
@@ -82,21 +82,21 @@ final class AcmeClient {
     }
 
     /**
-     * Whether the authority supports renewal information (RFC 9773). Then an order can name the certificate that it
-     * replaces.
+     * Returns whether the CA supports renewal information (RFC 9773), in which case an order can name the certificate
+     * that it replaces.
      */
     boolean suggestsRenewals() throws AcmeException, IOException {
         return session().resourceUrlOptional(Resource.RENEWAL_INFO).isPresent();
     }
 
     /**
-     * Renewal information of the authority.
+     * Renewal information from the CA.
      *
-     * @param again when to ask again; empty if it does not say
+     * @param again when to poll again; empty if the CA does not specify a time
      */
     record Suggestion(RenewalSchedule.Window window, Optional<Instant> again) {}
 
-    /** When the authority suggests to renew a certificate; empty if it suggests nothing. */
+    /** Fetches the CA's suggested renewal window for a certificate, or returns empty if there is none. */
     Optional<Suggestion> suggestion(AcmeAccount account, IssuedCertificate certificate)
             throws AcmeException, IOException {
         Optional<URL> base = session().resourceUrlOptional(Resource.RENEWAL_INFO);
@@ -122,8 +122,8 @@ final class AcmeClient {
     }
 
     /**
-     * The name of a certificate in renewal information (RFC 9773, 4.1): the identifier of the issuer's key and the
-     * serial number, each in base64url. Empty if the certificate has no such identifier.
+     * Returns a certificate's ID for renewal information (RFC 9773, 4.1), which consists of the authority key
+     * identifier and the serial number in base64url. Returns empty if the certificate has no key identifier.
      */
     static Optional<String> renewalName(X509Certificate leaf) {
         byte[] extension = leaf.getExtensionValue(AUTHORITY_KEY);
@@ -138,7 +138,8 @@ final class AcmeClient {
     }
 
     /**
-     * The element {@code [0]}, which is the first one of a SEQUENCE in an OCTET STRING. All lengths fit into one byte.
+     * Extracts element {@code [0]} from the start of a SEQUENCE wrapped in an OCTET STRING. Only single-byte lengths
+     * are supported.
      */
     private static Optional<byte[]> keyIdentifier(byte[] extension) {
         int at = 4;
@@ -160,8 +161,8 @@ final class AcmeClient {
     }
 
     /**
-     * A signing request in DER (PKCS #10; RFC 2986, 4). Its subject is empty, because the authority takes the host from
-     * the extension (RFC 8555, 7.4).
+     * Creates a DER-encoded signing request (PKCS #10; RFC 2986, 4). The subject is empty, because the CA reads the
+     * host from the extension (RFC 8555, 7.4).
      */
     static byte[] signingRequest(String host, KeyPair pair) {
         byte[] names = SelfSignedCertificate.alternativeNames(host);
@@ -178,7 +179,10 @@ final class AcmeClient {
         return JdkCrypto.signed(pair.getPrivate(), info);
     }
 
-    /** Replaces acme4j's {@code Order.execute}, which does not compile without classes of BouncyCastle. */
+    /**
+     * Submits the signing request for an order. This replaces acme4j's {@code Order.execute}, because a call to that
+     * method does not compile without BouncyCastle.
+     */
     static void finalizeOrder(Login login, Order order, byte[] signingRequest) throws AcmeException {
         JSONBuilder claims = new JSONBuilder();
         claims.putBase64("csr", signingRequest);
@@ -199,7 +203,7 @@ final class AcmeClient {
         return known;
     }
 
-    /** Null to trust the public authorities that the JDK knows. */
+    /** Returns a TLS context that trusts the given roots, or null to use the JDK's default trust store. */
     private static @Nullable SSLContext trust(Optional<Path> roots) throws IOException {
         if (roots.isEmpty()) {
             return null;
@@ -213,7 +217,7 @@ final class AcmeClient {
         }
     }
 
-    /** acme4j's generic provider, with trusted roots of our own. */
+    /** acme4j's generic provider, extended to support custom trust roots. */
     private static final class Provider extends GenericAcmeProvider {
         private final @Nullable SSLContext trust;
 
@@ -234,7 +238,7 @@ final class AcmeClient {
         }
     }
 
-    /** Sets the address for an account that is still to be made. */
+    /** Sets the contact email address for accounts created from now on. */
     void contact(String address) {
         email = address;
     }

@@ -17,18 +17,24 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The load balancers of the cluster, as far as automatic certificates are concerned: which of them take part, which
- * have sent all they have, when to send the next hello, and which one orders. Not thread-safe; the time comes from the
- * caller.
+ * Tracks the other load balancers for certificate sharing. A peer that uses the same CA announces its participation
+ * with a periodic hello message. This class records which peers participate, which have sent all their certificates,
+ * when to send each peer the next hello, and which load balancer places orders. The caller supplies the time. Not
+ * thread-safe.
  */
 final class AcmeMembers {
-    /** How long to wait for a load balancer that may not take part, because of its configuration. */
+    /**
+     * How long to wait for a peer's hello message before assuming that the peer does not use automatic certificates.
+     */
     static final Duration HELLO_TIMEOUT = Duration.ofSeconds(10);
 
-    /** How long to wait for the certificates of one that takes part. */
+    /** How long to wait for a participating peer to send its certificates. */
     static final Duration SYNC_TIMEOUT = Duration.ofSeconds(30);
 
-    /** Interval between hellos, which refresh the addresses and challenges of a load balancer. */
+    /**
+     * Interval between the hello messages sent to each peer. Each exchange refreshes the peer's copy of this load
+     * balancer's addresses and ACME challenges.
+     */
     private static final Duration REPEAT = Duration.ofMinutes(1);
 
     private static final class Peer {
@@ -48,7 +54,10 @@ final class AcmeMembers {
             return !now.isBefore(since.plus(HELLO_TIMEOUT));
         }
 
-        /** It has not said yet that it takes part, and may still do so. */
+        /**
+         * Returns whether this load balancer is still waiting to hear if the peer uses automatic certificates. The wait
+         * ends with the peer's announcement or a timeout.
+         */
         private boolean isUnknown(Instant now) {
             return key == null && !isTooLate(now);
         }
@@ -62,7 +71,10 @@ final class AcmeMembers {
     private List<Member> order = List.of();
     private String self = "";
 
-    /** The last one that left while it was awaited, until it has answered after all. */
+    /**
+     * The ID of the last peer that left the cluster before sending all its certificates. Cleared if that peer returns
+     * and sends the rest.
+     */
     private @Nullable String missed;
 
     /** Applies a view. Returns the ids of the load balancers that have left. */
@@ -77,9 +89,9 @@ final class AcmeMembers {
     }
 
     /**
-     * The clock of this machine was set. Nobody is given more or less time for that.
+     * Adjusts the timers after the system clock was changed, so that no peer gains or loses time.
      *
-     * @param step negative if it was set back
+     * @param step the clock change; negative if the clock was set back
      */
     void clockSet(Duration step) {
         others.values().forEach(other -> {
@@ -88,16 +100,17 @@ final class AcmeMembers {
         });
     }
 
-    /** The id of this load balancer; empty before the first view. */
+    /** Returns this load balancer's ID, or an empty string before the first view. */
     String self() {
         return self;
     }
 
     /**
-     * The load balancer that orders certificates: the oldest one that takes part. All members of a view see the same
-     * order, so each side of a partition has exactly one.
+     * Returns the load balancer that orders certificates, which is the oldest member that uses automatic certificates.
+     * Members with the same cluster view agree on who is oldest, so each side of a partition has exactly one leader.
      *
-     * @return empty before the first view, and while an older one may still say that it takes part
+     * @return empty before the first view, and while it is still unknown whether an older member uses automatic
+     *     certificates
      */
     Optional<String> leader(Instant now) {
         for (Member member : order) {
@@ -112,7 +125,7 @@ final class AcmeMembers {
         return Optional.empty();
     }
 
-    /** Load balancers to send a hello to now. Each hello counts as sent. */
+    /** Returns the peers to which the periodic hello message should be sent now, and records it as sent. */
     List<String> dueForHello(Instant now) {
         List<String> due = new ArrayList<>();
         others.forEach((id, other) -> {
@@ -124,7 +137,7 @@ final class AcmeMembers {
         return due;
     }
 
-    /** A load balancer has sent a hello, so it takes part. */
+    /** Records a peer's hello message, which shows that the peer takes part in certificate sharing. */
     void helloReceived(String id, PublicKey key, Set<InetAddress> addresses) {
         Peer other = others.get(id);
         if (other != null) {
@@ -144,7 +157,7 @@ final class AcmeMembers {
         }
     }
 
-    /** A load balancer answers the challenges of this one, up to a revision. */
+    /** Records that a peer is serving this load balancer's challenges up to the given revision. */
     void confirmed(String id, long revision) {
         Peer other = others.get(id);
         if (other != null) {
@@ -152,7 +165,10 @@ final class AcmeMembers {
         }
     }
 
-    /** Load balancers that do not answer the challenges of a revision yet, and have to. */
+    /**
+     * Returns the peers that have not yet confirmed that they can answer this load balancer's ACME challenges, as of
+     * the given revision. Peers that are known not to use automatic certificates are left out.
+     */
     Set<String> unconfirmed(long revision, Instant now) {
         Set<String> missing = new HashSet<>();
         others.forEach((id, other) -> {
@@ -163,7 +179,7 @@ final class AcmeMembers {
         return missing;
     }
 
-    /** The other load balancers that take part, with the key to encrypt for them. */
+    /** Returns the participating peers, each with its public encryption key. */
     Map<String, PublicKey> participants() {
         Map<String, PublicKey> participants = new LinkedHashMap<>();
         others.forEach((id, other) -> {
@@ -174,17 +190,20 @@ final class AcmeMembers {
         return participants;
     }
 
-    /** Load balancers that had time to say that they take part, and did not. */
+    /** Returns the peers that did not announce their participation in time. */
     List<String> nonParticipants(Instant now) {
         return ids(other -> other.key == null && other.isTooLate(now));
     }
 
-    /** Load balancers that may still send certificates. */
+    /** Returns the peers that may still send certificates. */
     List<String> awaited(Instant now) {
         return ids(other -> other.isAwaited(now));
     }
 
-    /** Whether one left before it had sent everything. It may come back: a busy member is taken for gone at times. */
+    /**
+     * Returns whether a peer left the cluster before it had sent all its certificate data. The data may still arrive,
+     * because a busy peer is sometimes mistaken for dead and then rejoins.
+     */
     boolean missesOne() {
         return missed != null;
     }
@@ -196,7 +215,7 @@ final class AcmeMembers {
                 .toList();
     }
 
-    /** Addresses of the other load balancers that take part. */
+    /** Returns the addresses of all participating peers. */
     Set<InetAddress> addresses() {
         Set<InetAddress> all = new HashSet<>();
         others.values().forEach(other -> all.addAll(other.addresses));

@@ -12,13 +12,13 @@ final class AcmeMetrics {
     private static final Descriptor ACME_LEADS =
             new Descriptor("scrimp_acme_leads", "1 on the load balancer that orders certificates, 0 on the others.");
 
-    /** The authority signed a certificate. */
+    /** The CA issued a certificate. */
     static final String ISSUED = "issued";
 
-    /** The authority refused. */
+    /** The CA rejected the order. */
     static final String FAILED = "failed";
 
-    /** The order failed before the authority counted it. */
+    /** The order failed before it counted toward the CA's rate limits. */
     static final String PUT_OFF = "put-off";
 
     private final Metrics meters;

@@ -30,18 +30,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One order at the authority, from the beginning or from where another load balancer left it, to the certificate (RFC
- * 8555, 7.4). Blocks for minutes. An interrupt ends it, and the order can be resumed later.
+ * Runs one ACME order to completion (RFC 8555, 7.4), either from the start or from where another load balancer left
+ * off. May block for minutes. An interrupt stops the order, which can be resumed later.
  */
 final class AcmeOrder {
     private static final Logger LOG = LoggerFactory.getLogger(AcmeOrder.class);
 
-    /** Time for the authority to prepare the order, and again to sign. */
+    /** How long to wait for the order to become ready and, separately, for the CA to sign the certificate. */
     private static final Duration SIGNING = Duration.ofMinutes(2);
 
     /**
-     * The longest an order takes: creating and removing a DNS record (10 min), validation (2), preparing and signing (2 each),
-     * requests (4).
+     * Maximum duration of an order: 10 min to create and remove a DNS record, 2 min for validation, 2 min each for
+     * preparing and signing, and 4 min for requests.
      */
     static final Duration LONGEST = DnsHook.LONGEST
             .multipliedBy(2)
@@ -50,21 +50,21 @@ final class AcmeOrder {
             .plusMinutes(4);
 
     /**
-     * Keys of certificates that the authority is signing. With its key, an order whose connection broke can still be
-     * completed. The keys are only in memory, so after a restart, and on another load balancer, a new order is needed.
+     * The keys of certificates that the CA is currently signing, kept so that an order can be completed after a
+     * connection failure. They exist only in memory, so a restarted or different load balancer must place a new order.
      * Thread-safe.
      */
     static final class PendingKeys {
         private record Pending(String orderUrl, KeyPair pair) {}
 
-        /** By host, one each. */
+        /** At most one pending key per host. */
         private final Map<String, Pending> keys = new ConcurrentHashMap<>();
 
         void put(String host, String orderUrl, KeyPair pair) {
             keys.put(host, new Pending(orderUrl, pair));
         }
 
-        /** The key of an order; empty if the authority was not asked here to sign it. */
+        /** Returns the key for an order, or empty if this process did not submit its signing request. */
         Optional<KeyPair> get(String host, String orderUrl) {
             return Optional.ofNullable(keys.get(host))
                     .filter(pending -> pending.orderUrl().equals(orderUrl))
@@ -107,7 +107,9 @@ final class AcmeOrder {
         this.predecessor = predecessor;
     }
 
-    /** Whether a challenge of our own making can be fetched under the host's name. The authority is not asked. */
+    /**
+     * Returns whether a locally generated test challenge can be fetched through the host name. Does not contact the CA.
+     */
     private boolean arrivesHere() throws OrderFailure, InterruptedException {
         String token = UUID.randomUUID().toString();
         var probe = new SharedChallenge.Http(host, token, token + "." + UUID.randomUUID());
@@ -134,7 +136,8 @@ final class AcmeOrder {
                 if (!mayUseHttp || !PreflightCheck.mayBeProxied(resolved, own) || !arrivesHere()) {
                     throw OrderFailure.local(objection.get());
                 }
-                // A proxy that ends TLS does not pass TLS-ALPN-01 on.
+                // The host is behind a proxy, so use HTTP-01. A TLS-ALPN-01 challenge cannot pass through a proxy that
+                // terminates TLS.
                 proxied = true;
             }
         }
@@ -157,7 +160,8 @@ final class AcmeOrder {
                 throw e;
             }
         } catch (AcmeServerException e) {
-            // If the certificate may be signed already, the same order is tried again before a new one is made.
+            // If the signing request has been sent, the CA may already have issued the certificate. In that case, the
+            // next attempt resumes this order instead of creating a new one.
             throw OrderFailure.of(e, context.now()).resumable(keys.contains(host));
         } catch (AcmeException | AcmeLazyLoadingException | AcmeProtocolException | IOException e) {
             LOG.debug("an order for {} stopped", host, e);
@@ -173,7 +177,7 @@ final class AcmeOrder {
         }
     }
 
-    /** Resumes the order that is under way if possible, else makes a new one. */
+    /** Resumes the pending order if possible, and otherwise creates a new order. */
     private Order order(Login login) throws AcmeException, IOException, InterruptedException {
         Optional<Order> underWay = resume(login);
         if (underWay.isPresent()) {
@@ -223,9 +227,9 @@ final class AcmeOrder {
     }
 
     /**
-     * Whether an order can still lead to a certificate here.
+     * Returns whether this load balancer can still obtain a certificate from an order with the given status.
      *
-     * @param keyHere whether this load balancer has the key for the certificate
+     * @param keyHere whether this load balancer has the certificate's key
      */
     static boolean isUsable(Status status, boolean keyHere) {
         return switch (status) {
@@ -254,7 +258,8 @@ final class AcmeOrder {
                 return certificate;
             }
         }
-        // The order may even be valid, if another load balancer finalized it; the key is there then.
+        // Report a failure even if the status is VALID. Here, VALID means that another load balancer completed the
+        // order, so this one lacks the certificate's private key.
         String why =
                 order.getError().map(OrderFailure::text).orElse("the order ended with status " + order.getStatus());
         throw OrderFailure.authority(why)

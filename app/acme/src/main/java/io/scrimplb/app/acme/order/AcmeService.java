@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Automatic certificates on one load balancer: the entry to this package. All methods can be called from any thread and,
- * but for {@link #renew}, return at once; events are handled on the event thread.
+ * Manages automatic certificates on one load balancer, and is the entry point of this package. All methods are
+ * thread-safe, and only {@link #renew} blocks. Events are handled on the event thread.
  */
 public final class AcmeService implements Feature {
 
@@ -42,7 +42,7 @@ public final class AcmeService implements Feature {
 
     private static final Duration TICK = Duration.ofMillis(250);
 
-    /** How often to retry failed writes, and to look for things to forget. */
+    /** Interval for retrying failed writes and pruning old state. */
     private static final Duration PRUNE_INTERVAL = Duration.ofMinutes(1);
 
     private final AcmeSettings settings;
@@ -60,13 +60,14 @@ public final class AcmeService implements Feature {
 
     private final CertificateWait wait = new CertificateWait(System::nanoTime);
 
-    /** Only for the event thread. */
+    /** Accessed only on the event thread. */
     private final ClockSteps clockSteps;
 
     private Instant prunedAt = Instant.EPOCH;
 
     /**
-     * @param registry gets certificates and challenges: those from disk in {@link #open}, others later on the event thread
+     * @param registry receives the certificates and challenges. Saved certificates are published in {@link #open}, and
+     *     later changes on the event thread
      */
     public AcmeService(
             AcmeSettings settings,
@@ -110,9 +111,11 @@ public final class AcmeService implements Feature {
             wait.shorten();
         }
         publisher.refresh();
-        // Problems of a single certificate are on the registry instead.
+        // Report the problems of the service as a whole. Problems with individual certificates are reported through the
+        // registry.
         context.addProblems(problems);
-        // On the cluster's thread: the wait must have begun when the routing says that it is settled.
+        // Handle membership changes directly on the cluster's thread. If they were queued, this load balancer could
+        // report itself ready before noticing that it must wait for a new peer's certificates.
         peers.watch(Runnable::run, this::viewChanged);
         sharing.open(this::checkForOther);
     }
@@ -122,12 +125,17 @@ public final class AcmeService implements Feature {
         workers.events().every(Duration.ZERO, TICK, this::tick);
     }
 
-    /** Replaces the e-mail address, which the authority may have refused. An account that exists keeps its address. */
+    /**
+     * Changes the contact email address, for example after the CA rejected it. An existing account keeps its address.
+     */
     public void contact(String email) {
         client.contact(email);
     }
 
-    /** This process takes the clients of another one, which had no other certificates than those on the disk. */
+    /**
+     * Shortens the startup wait for certificates from other load balancers. Called when this process replaces another
+     * process on the same host, which has already saved all its certificates to disk.
+     */
     public void replacesAnother() {
         wait.shorten();
     }
@@ -147,13 +155,18 @@ public final class AcmeService implements Feature {
         updateAwaited();
     }
 
-    /** @param hosts that applications hold at TLS listeners, in lower case, with the rights of their owners; only these get certificates */
+    /**
+     * Sets the hosts that may get certificates.
+     *
+     * @param hosts the lower-case hosts that applications serve on TLS listeners, each mapped to the permissions of the
+     *     application's owner
+     */
     public void held(Map<String, Claims> hosts) {
         Map<String, Claims> now = Map.copyOf(hosts);
         workers.events().execute(() -> publisher.held(now));
     }
 
-    /** @param challenges that the proxy answers now */
+    /** @param challenges the challenges that the proxy is now serving */
     public void applied(Collection<ChallengeSpec> challenges) {
         List<ChallengeSpec> now = List.copyOf(challenges);
         workers.events().execute(() -> {
@@ -164,9 +177,9 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * The challenges of a spec that the proxy answers.
+     * Returns the challenges in a spec that the proxy actually serves.
      *
-     * @param problems what the proxy left out
+     * @param problems the parts of the spec that the proxy rejected
      */
     public static List<ChallengeSpec> answered(ProxySpec spec, List<SpecProblem> problems) {
 
@@ -185,8 +198,8 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Why clients should not be sent here yet; empty if they can be. This load balancer is ready when all others have
-     * sent their certificates, and after the limit of {@link CertificateWait} in any case. Then it stays ready.
+     * Returns the reasons why this load balancer is not ready, or an empty list if it is. It becomes ready once all
+     * peers have sent their certificates or the {@link CertificateWait} times out, and then stays ready.
      */
     public List<String> notReady() {
         return wait.tryToEnd()
@@ -194,7 +207,7 @@ public final class AcmeService implements Feature {
                 : List.of("certificates are still being fetched from the other load balancers");
     }
 
-    /** Orders a new certificate before its time, or a missing one without a pause. Blocks for a moment. */
+    /** Requests an early renewal, or retries a missing certificate without the usual backoff. Blocks briefly. */
     public RenewalReply renew(String host) throws InterruptedException {
         return workers.call(() -> renewals.request(host));
     }
@@ -209,7 +222,8 @@ public final class AcmeService implements Feature {
             prunedAt = now;
             state.saveAgain();
             state.prune();
-            // The operator's files may have changed, or a certificate may have expired.
+            // Periodically recompute which certificates the proxy serves, because one may have expired or the
+            // operator's certificate files may have changed.
             publisher.markStale();
         }
         state.saveLedger();
@@ -220,7 +234,11 @@ public final class AcmeService implements Feature {
         updateAwaited();
     }
 
-    /** Publishes the received certificates before this load balancer counts as ready. */
+    /**
+     * Updates whether startup is still waiting for certificates from other load balancers. When the wait ends, the
+     * received certificates are passed to the proxy first, so that they are in use before this load balancer reports
+     * that it is ready.
+     */
     private void updateAwaited() {
         boolean viewed = !state.members().self().isEmpty();
         boolean anyone = !viewed
@@ -261,7 +279,7 @@ public final class AcmeService implements Feature {
         return Worker.callOnce("acme-check", () -> check.fetch(request.challenge(), request.port()));
     }
 
-    /** Closes, so that another load balancer takes over the orders. */
+    /** Stops this service, so that another load balancer takes over the certificate orders. */
     @Override
     public void leave() {
         close();

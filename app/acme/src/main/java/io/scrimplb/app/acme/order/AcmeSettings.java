@@ -14,15 +14,14 @@ import java.util.function.Supplier;
 /**
  * The configuration of automatic certificates.
  *
- * @param email contact address for the authority
- * @param directory URL of the authority's directory (RFC 8555, 7.1.1)
- * @param authorityRoots PEM file with the root certificates of the authority's own HTTPS address; empty for a public
- *     authority
+ * @param email the contact address given to the CA
+ * @param directory the CA's directory URL (RFC 8555, 7.1.1)
+ * @param authorityRoots a PEM file with the root certificates for the CA's HTTPS endpoint; empty for a public CA
  * @param dns creates and removes DNS records
- * @param challenge how to prove that a host is ours
- * @param check whether to check before an order that the host leads to this cluster and answers
- * @param httpPort port on which the authority fetches HTTP-01 challenges; always 80 for public authorities
- * @param state directory for the account, the certificates and the ledger
+ * @param challenge how to prove control of a host
+ * @param check whether to verify before ordering that the host points to this cluster and responds
+ * @param httpPort the port on which the CA fetches HTTP-01 challenges; always 80 for public CAs
+ * @param state the directory for the account, the certificates and the ledger
  */
 public record AcmeSettings(
         String email,
@@ -33,12 +32,12 @@ public record AcmeSettings(
         boolean check,
         int httpPort,
         Path state) {
-    /** Let's Encrypt. */
+    /** The directory URL of Let's Encrypt. */
     public static final URI DEFAULT_DIRECTORY = URI.create("https://acme-v02.api.letsencrypt.org/directory");
 
     /**
-     * @param tls the settings in force, which must order certificates
-     * @param ownServers the name servers of this cluster; not called before the first order
+     * @param tls the current TLS settings, which must enable automatic certificates
+     * @param ownServers supplies this cluster's name servers. It is not called until the first certificate is ordered
      */
     public static AcmeSettings of(AcmeConfig acme, TlsConfig tls, Supplier<TxtStore> ownServers) {
         return new AcmeSettings(
@@ -54,18 +53,23 @@ public record AcmeSettings(
                 tls.statePath());
     }
 
-    /** Whether {@code acme.dns} is set. Unlike a hook, it is known to keep other values of a record. */
+    /**
+     * Returns whether challenge records are created through a DNS provider ({@code acme.dns}). A provider can keep
+     * several TXT values under one name. An operator's {@code dns-hook} program might replace the existing values
+     * instead.
+     */
     boolean hasDnsProvider() {
         return dns.filter(ProviderSolver.class::isInstance).isPresent();
     }
 
-    /** Whether the authority is the operator's own. Such an authority also signs for names of private networks. */
+    /** Returns whether the operator runs a private CA, which can also issue certificates for private network names. */
     boolean hasPrivateAuthority() {
         return authorityRoots.isPresent();
     }
 
     /**
-     * A name for the authority that is unique and can be used in file names: its host and a digest of the whole URL.
+     * Returns a unique name for the CA that is safe for file names. It consists of the host and a hash of the directory
+     * URL.
      */
     String authorityName() {
         String host = directory.getHost() == null ? "authority" : directory.getHost();

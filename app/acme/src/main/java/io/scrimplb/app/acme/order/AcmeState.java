@@ -18,10 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything that this load balancer knows about automatic certificates: the account, the {@link OrderLedger}, the
- * certificates, the challenges and the other load balancers. The account and the ledger are also on disk. If they
- * cannot be written, they are used all the same, and a restart loses them. Only for the event thread, except
- * {@link #now}.
+ * All ACME state of this load balancer: the account, the {@link OrderLedger}, the certificates, the challenges and the
+ * peers. The account and the ledger are also saved to disk. If saving fails, they are still used but are lost on
+ * restart. Confined to the event thread, except for {@link #now}.
  */
 final class AcmeState {
     private static final Logger LOG = LoggerFactory.getLogger(AcmeState.class);
@@ -58,7 +57,7 @@ final class AcmeState {
         certificates.load().forEach(problem -> LOG.warn("{}", problem));
         readLedger();
         account = readAccount().filter(kept -> !ledger.isLost(kept)).orElse(null);
-        // Reports at once if nothing can be written here.
+        // Report an unwritable directory right away.
         checkWritable();
     }
 
@@ -88,7 +87,10 @@ final class AcmeState {
         }
     }
 
-    /** Keeps a broken file from being overwritten by the next account, because somebody may still repair it. */
+    /**
+     * Renames an unreadable account file, so that a newly created account does not overwrite it. The operator may still
+     * be able to repair the file.
+     */
     private void setAccountAside() {
         try {
             LOG.warn("the file was renamed to {}", directory.setAside(ACCOUNT));
@@ -97,7 +99,12 @@ final class AcmeState {
         }
     }
 
-    /** Has the precision of the ledger's JSON, so that a failure which comes back from another load balancer is not counted twice. */
+    /**
+     * Returns the current time, truncated to milliseconds, which is the precision of times sent to peers.
+     *
+     * <p>A failed order is identified by its time. If the local record were more precise than a peer's copy, the two
+     * would count as different failures.
+     */
     Instant now() {
         return clock.instant().truncatedTo(ChronoUnit.MILLIS);
     }
@@ -135,9 +142,10 @@ final class AcmeState {
     }
 
     /**
-     * Keeps a certificate if it is better than the present one. That also ends the order for its host, whoever made it.
+     * Stores a certificate unless the host already has a newer one. Storing it also ends any pending order for the
+     * host, whichever load balancer placed the order.
      *
-     * @return whether it was kept
+     * @return whether the certificate was stored
      */
     boolean add(IssuedCertificate certificate) {
         boolean added = certificates.add(certificate, wanted.hosts());
@@ -148,9 +156,10 @@ final class AcmeState {
     }
 
     /**
-     * Uses an account if there is none, or if it is older than the present one, unless the authority has lost it.
+     * Makes {@code candidate} the current ACME account if there is no account yet, or if {@code candidate} is older
+     * than the current account. Accounts that the CA no longer knows are ignored.
      *
-     * @return whether it is used now
+     * @return whether the account was adopted
      */
     boolean add(AcmeAccount candidate) {
         if (ledger.isLost(candidate) || (account != null && AcmeAccount.BETTER.compare(candidate, account) <= 0)) {
@@ -161,7 +170,7 @@ final class AcmeState {
         return true;
     }
 
-    /** Forgets an account that the authority no longer knows, and never uses it again. */
+    /** Permanently discards an account that the CA no longer knows. */
     void loseAccount(AcmeAccount lost) {
         ledger.lost(lost);
         ledgerChanged();
@@ -169,9 +178,9 @@ final class AcmeState {
     }
 
     /**
-     * Adds what another load balancer has in its ledger.
+     * Merges ledger entries from another load balancer.
      *
-     * @return whether anything was new
+     * @return whether the ledger changed
      */
     boolean merge(OrderLedger.Part part) {
         boolean changed = ledger.merge(part, now());
@@ -194,12 +203,12 @@ final class AcmeState {
         }
     }
 
-    /** Has to be called after each change of the ledger, so that {@link #saveLedger} writes it. */
+    /** Must be called after each ledger change, so that {@link #saveLedger} writes it. */
     void ledgerChanged() {
         ledgerChanged = true;
     }
 
-    /** Writes the ledger if it has changed. After a failure {@link #saveAgain} repeats it, or the next change. */
+    /** Writes the ledger if it has changed. A failed write is retried by {@link #saveAgain} or on the next change. */
     void saveLedger() {
         if (ledgerChanged) {
             ledgerChanged = false;
@@ -207,7 +216,7 @@ final class AcmeState {
         }
     }
 
-    /** Tries again to write what could not be written. */
+    /** Retries all failed writes. */
     void saveAgain() {
         certificates.saveAgain();
         ledgerChanged |= unwritten.containsKey(LEDGER);
@@ -235,9 +244,9 @@ final class AcmeState {
     }
 
     /**
-     * Tests whether the disk can be written. An order that could not be remembered must not be made.
+     * Tests whether the state directory is writable. No order may be placed unless it can be recorded.
      *
-     * @return the reason if not, one line
+     * @return a one-line error message, or empty if the directory is writable
      */
     Optional<String> checkWritable() {
         if (write(PROBE, "") && unwritten.isEmpty()) {
@@ -251,14 +260,14 @@ final class AcmeState {
         return writeProblem();
     }
 
-    /** Why the account or the ledger is not on disk, one line; empty if both are. */
+    /** Returns a one-line error message if the account or the ledger could not be saved. */
     Optional<String> writeProblem() {
         return unwritten.values().stream()
                 .findFirst()
                 .map(why -> "the state directory " + directory.path() + " cannot be written: " + why);
     }
 
-    /** Forgets what is no longer needed. */
+    /** Discards ledger entries, certificates and keys that are no longer needed. */
     void prune() {
         ledger.prune(wanted.hosts(), now());
         certificates.prune(wanted.hosts(), now());

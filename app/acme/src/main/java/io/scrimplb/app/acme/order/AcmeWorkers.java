@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The event thread, which owns all state and never blocks, and a worker for each task that blocks. Callers limit the number of
- * such tasks. Events that come after {@link #close} are dropped. Thread-safe.
+ * Provides the event thread, which owns all state and never blocks, and a separate worker for each blocking task.
+ * Callers must limit the number of blocking tasks. Events submitted after {@link #close} are dropped. Thread-safe.
  */
 final class AcmeWorkers {
 
@@ -25,7 +25,7 @@ final class AcmeWorkers {
      */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
-    /** At the end, orders get this long to hand over a certificate that is already signed. */
+    /** How long running orders are given at shutdown to deliver a certificate that has already been signed. */
     private static final Duration HANDOVER = Duration.ofMillis(500);
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
@@ -34,21 +34,21 @@ final class AcmeWorkers {
     private final Worker events;
     private final Set<Worker> blocking = ConcurrentHashMap.newKeySet();
 
-    /** @param factory as {@link Worker#named} */
+    /** @param factory creates named workers, like {@link Worker#named} */
     AcmeWorkers(Function<String, Worker> factory) {
         this.factory = factory;
         this.events = factory.apply("acme");
     }
 
-    /** The worker of the event thread. */
+    /** Returns the worker that runs the event thread. */
     Worker events() {
         return events;
     }
 
     /**
-     * Runs work that blocks and can be stopped.
+     * Starts a cancellable blocking task on its own worker.
      *
-     * @param work gets the task, to tell which one ended
+     * @param work receives its own task handle, so that it can identify itself when it finishes
      */
     BlockingTask start(Instant now, Consumer<BlockingTask> work) {
         BlockingTask task = new BlockingTask(now);
@@ -58,9 +58,9 @@ final class AcmeWorkers {
     }
 
     /**
-     * Runs a task on the event thread and waits for its result. Not to be called on the event thread.
+     * Runs a task on the event thread and waits for its result. Must not be called on the event thread.
      *
-     * @throws InterruptedException also after {@link #close}
+     * @throws InterruptedException if interrupted, or if called after {@link #close}
      */
     <T> T call(Callable<T> task) throws InterruptedException {
 
@@ -77,10 +77,10 @@ final class AcmeWorkers {
     }
 
     /**
-     * Stops both, within some seconds. Idempotent.
+     * Stops the blocking tasks and the event thread within a few seconds. Idempotent.
      *
-     * @param stop stops the blocking work; runs on the event thread
-     * @param last runs there after that work has ended and handed over its results
+     * @param stop runs on the event thread to stop the blocking tasks
+     * @param last runs on the event thread after those tasks have ended and delivered their results
      */
     void close(Runnable stop, Runnable last) {
         events.execute(stop);
@@ -95,7 +95,7 @@ final class AcmeWorkers {
         private final Worker worker = factory.apply("acme-order");
         private final Instant since;
 
-        /** Set by whichever comes first, the start or the stop. */
+        /** Set when the task is started or stopped, whichever happens first. */
         private final AtomicBoolean dequeued = new AtomicBoolean();
 
         private volatile boolean stopped;
@@ -116,9 +116,9 @@ final class AcmeWorkers {
         }
 
         /**
-         * Interrupts the work. Its result no longer counts.
+         * Interrupts the task and marks its result as obsolete.
          *
-         * @return whether it had not started, and so will not report its end
+         * @return true if the task had not started, in which case it will never report completion
          */
         boolean stop() {
             boolean neverStarted = !dequeued.getAndSet(true);
@@ -134,7 +134,7 @@ final class AcmeWorkers {
             return stopped;
         }
 
-        /** Whether it was created longer ago than this. */
+        /** Returns whether the task was created more than {@code longest} ago. */
         boolean exceeds(Duration longest, Instant now) {
             return now.isAfter(since.plus(longest));
         }

@@ -20,17 +20,20 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The challenges that this load balancer answers: those of its own orders and those of other load balancers. Also knows
- * which of them the proxy answers already, here and elsewhere. Not thread-safe.
+ * The challenges that this load balancer serves, both for its own orders and for its peers. Also tracks which
+ * challenges are already being served by the local proxy and by each peer. Not thread-safe.
  */
 final class ActiveChallenges {
     /**
-     * All challenges of the orders of one load balancer. It replaces the previous listing.
+     * The complete list of active challenges for one load balancer's orders. Each list replaces the previous list from
+     * the same load balancer.
      *
-     * @param revision grows with each change
+     * @param revision increases with each change
      */
     record Listing(long revision, List<SharedChallenge> challenges) {
-        /** More than the number of concurrent orders. */
+        /**
+         * Maximum number of challenges in one list. It is well above the number of orders that can run concurrently.
+         */
         private static final int MAX_CHALLENGES = 64;
 
         Listing {
@@ -47,13 +50,19 @@ final class ActiveChallenges {
     private final Set<SharedChallenge> own = new LinkedHashSet<>();
     private final Map<String, Listing> byMember = new TreeMap<>();
 
-    /** By host, the challenges of load balancers that have gone. The authority may still be about to look at them. */
+    /** The challenges of departed peers, keyed by host. They are kept because the CA may still validate them. */
     private final Map<String, Orphan> orphans = new TreeMap<>();
 
-    /** For each load balancer that is waiting, a future that completes when the proxy serves all its challenges. */
+    /**
+     * Futures for the peers that await confirmation of their challenges, keyed by member ID. Each future completes when
+     * the local proxy serves all challenges of that peer.
+     */
     private final Map<String, CompletableFuture<Void>> unconfirmed = new TreeMap<>();
 
-    /** One for each challenge, because each call of {@link SharedChallenge#spec} may make another certificate. */
+    /**
+     * Caches the spec of each challenge, because every call to {@link SharedChallenge#spec} may generate a new
+     * certificate.
+     */
     private final Map<SharedChallenge, ChallengeSpec> specs = new HashMap<>();
 
     private final List<Waiting> waiting = new ArrayList<>();
@@ -63,14 +72,15 @@ final class ActiveChallenges {
     ActiveChallenges(Clock clock, AcmeMembers members) {
         this.clock = clock;
         this.members = members;
-        // Has to grow over restarts too: other load balancers ignore older revisions.
+        // Start from the current time, so that the revision keeps increasing after a restart. Peers ignore a revision
+        // that is lower than one they have seen.
         this.revision = clock.millis();
     }
 
     /**
-     * Adds a challenge of an order of this load balancer.
+     * Adds a challenge for a certificate that this load balancer is ordering.
      *
-     * @return the revision of {@link #own()} that contains it
+     * @return the new revision number of the list that {@link #own()} returns
      */
     long add(SharedChallenge challenge) {
         own.add(challenge);
@@ -83,7 +93,7 @@ final class ActiveChallenges {
         }
     }
 
-    /** The challenges of this load balancer, to be sent to the others. */
+    /** Returns this load balancer's challenges as a message for its peers. */
     Listing own() {
         return new Listing(revision, List.copyOf(own));
     }
@@ -107,12 +117,13 @@ final class ActiveChallenges {
         }
     }
 
-    /** All challenges, for the proxy. */
+    /** Returns all challenges that the proxy should serve. */
     List<ChallengeSpec> specs() {
         Set<SharedChallenge> all = new LinkedHashSet<>(own);
         byMember.values().forEach(challenges -> all.addAll(challenges.challenges()));
         orphans.values().removeIf(orphan -> clock.instant().isAfter(orphan.until()));
-        // The proxy takes only one challenge of TLS-ALPN-01 for a host.
+        // Add a departed peer's challenge only if its host has no other challenge, because the proxy accepts only one
+        // TLS-ALPN-01 challenge per host.
         Set<String> hosts = all.stream().map(SharedChallenge::host).collect(Collectors.toSet());
         orphans.values().stream()
                 .map(Orphan::challenge)
@@ -124,7 +135,7 @@ final class ActiveChallenges {
         return list;
     }
 
-    /** The proxy answers these challenges now, and no others. */
+    /** Records the exact set of challenges that the proxy is now serving. */
     void shown(Collection<ChallengeSpec> now) {
         shown = new HashSet<>(now);
         completeWaiting();
@@ -136,16 +147,16 @@ final class ActiveChallenges {
     }
 
     /**
-     * Waits until all load balancers answer a challenge of this one.
+     * Registers a future that completes once all load balancers are serving one of this load balancer's challenges.
      *
-     * @param everywhere completed then; a caller that no longer waits cancels it
+     * @param everywhere the future to complete; the caller cancels it when it stops waiting
      */
     void await(SharedChallenge challenge, long since, CompletableFuture<Void> everywhere) {
         waiting.add(new Waiting(challenge, since, everywhere));
         completeWaiting();
     }
 
-    /** Names the load balancers that do not answer a challenge yet. */
+    /** Returns a description of the load balancers that are not yet serving a challenge. */
     String missing(SharedChallenge challenge, long since) {
         if (!isShown(challenge)) {
             return "this load balancer";
@@ -153,7 +164,10 @@ final class ActiveChallenges {
         return "load balancer " + String.join(", ", members.unconfirmed(since, clock.instant()));
     }
 
-    /** Has to be called when a load balancer has left or may answer more challenges than before. */
+    /**
+     * Completes the futures of challenges that are now served everywhere. Must be called when a load balancer leaves or
+     * starts serving more challenges.
+     */
     void completeWaiting() {
         byMember.forEach((member, listing) -> {
             if (unconfirmed.containsKey(member) && listing.challenges().stream().allMatch(this::isShown)) {

@@ -15,16 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the orders that are due, as long as this load balancer is the one that orders. Also asks the authority when it
- * suggests to renew certificates. Only for the event thread.
+ * Starts the orders that are due while this load balancer is the leader, and polls the CA for renewal information.
+ * Confined to the event thread.
  */
 final class CertificateOrders {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateOrders.class);
 
-    /** Orders at a time. An authority may take minutes for each, and should not get a hundred at once. */
+    /** Maximum number of concurrent orders. Each may take minutes, and the CA should not be flooded. */
     static final int AT_ONCE = 4;
 
-    /** How often to ask for renewal information if the authority does not say (RFC 9773, 4.3.2). */
+    /** Polling interval for renewal information if the CA does not specify one (RFC 9773, 4.3.2). */
     private static final Duration ASK = Duration.ofHours(6);
 
     private static final Duration SHORTEST_ASK = Duration.ofMinutes(1);
@@ -66,7 +66,7 @@ final class CertificateOrders {
         this.metrics = metrics;
     }
 
-    /** Starts the orders that are due. Stops all if another load balancer orders now. */
+    /** Starts the orders that are due, or stops all orders if another load balancer has become the leader. */
     void tick() {
         if (closed) {
             return;
@@ -83,12 +83,13 @@ final class CertificateOrders {
             LOG.info(leader ? "this load balancer orders certificates" : "another load balancer orders certificates");
         }
         if (!leader) {
-            // The new leader resumes the orders.
+            // Only the leader orders certificates. Stop any orders running here; the new leader will resume them.
             running.values().removeIf(AcmeWorkers.BlockingTask::stop);
             return;
         }
         if (!state.members().awaited(now).isEmpty()) {
-            // Another load balancer may already have the certificates that are missing here.
+            // Do not order anything until the other load balancers have sent their certificates, because they may
+            // already have the certificates that are missing here.
             return;
         }
         for (String host :
@@ -102,7 +103,7 @@ final class CertificateOrders {
             Optional<String> problem = diskWorks ? Optional.empty() : state.checkWritable();
             diskWorks = problem.isEmpty();
             if (problem.isPresent()) {
-                // Each restart would forget the certificate and order it again.
+                // Do not order a certificate that cannot be saved. Every restart would lose it and order it again.
                 failed(host, OrderFailure.local(problem.get()).forAllHosts());
                 publisher.markStale();
                 break;
@@ -112,7 +113,9 @@ final class CertificateOrders {
         askForRenewalInfo(now);
     }
 
-    /** An order that hangs, in a connection or a hook, makes room for others. It can be resumed later. */
+    /**
+     * Stops orders that are stuck in a connection or hook, to make room for other orders. They can be resumed later.
+     */
     private void stopOverdue(Instant now) {
         for (Map.Entry<String, AcmeWorkers.BlockingTask> entry : List.copyOf(running.entrySet())) {
             if (entry.getValue().exceeds(AcmeOrder.LONGEST, now)) {
@@ -133,8 +136,11 @@ final class CertificateOrders {
     }
 
     /**
-     * A wildcard and its parent domain need the same DNS record. Some hooks keep only one value of it, and remove it as
-     * a whole. So with a hook these two are ordered one after the other.
+     * Returns whether the host's order must wait because a running order uses the same DNS challenge record. For
+     * example, {@code *.example.com} and {@code example.com} share a record.
+     *
+     * <p>Orders wait only when a {@code dns-hook} program creates the records, because some of these programs cannot
+     * store two values in one record.
      */
     private boolean isRecordInUse(String host) {
         return context.settings().challenge() == AcmeConfig.Challenge.DNS_01
@@ -170,7 +176,7 @@ final class CertificateOrders {
     private void run(String host, AcmeOrder order, AcmeWorkers.BlockingTask task) {
         try {
             IssuedCertificate certificate = order.run();
-            // Kept even if another load balancer orders by now.
+            // Keep the certificate even if another load balancer has become the leader.
             workers.events().execute(() -> {
                 running.remove(host, task);
                 issued(certificate);
@@ -208,7 +214,8 @@ final class CertificateOrders {
                         Duration.between(certificate.notBefore(), certificate.notAfter()),
                         state.now());
         askAgain.remove(certificate.host());
-        // Before the ledger, which tells the others that this host needs no order.
+        // Send the certificate first, and the ledger entry second. The entry tells the peers not to order for this
+        // host, so they must have the certificate by the time it arrives.
         sharing.send(certificate);
         context.saveLedgerOf(certificate.host());
         metrics.orderEnded(AcmeMetrics.ISSUED);
@@ -231,7 +238,7 @@ final class CertificateOrders {
                 state.ledger().nextAttempt(host, state.now()));
     }
 
-    /** Asks about one certificate whose turn has come. */
+    /** Requests renewal information for one certificate that is due for polling. */
     private void askForRenewalInfo(Instant now) {
         if (asking != null || state.account().isEmpty()) {
             return;
@@ -241,7 +248,7 @@ final class CertificateOrders {
             Optional<IssuedCertificate> certificate = state.certificates().certificate(host);
             if (certificate.isPresent()
                     && !askAgain.getOrDefault(host, Instant.EPOCH).isAfter(now)) {
-                // The answer may replace this time.
+                // Set a default time for the next renewal information request. The CA's response may replace it.
                 askAgain.put(host, now.plus(ASK));
                 asking = workers.start(now, task -> ask(account, certificate.get(), task));
                 return;
@@ -282,7 +289,7 @@ final class CertificateOrders {
         }
     }
 
-    /** Stops all orders and starts no more. A certificate that is signed by now is still kept. */
+    /** Stops all orders and prevents new orders. A certificate that has already been signed is still kept. */
     void close() {
         closed = true;
         running.values().forEach(AcmeWorkers.BlockingTask::stop);

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Hands ordered certificates and challenges to the proxy, through the {@link CertificateRegistry}, and updates the
- * {@link WantedCertificates}. That goes through all hosts, so it is done once for many changes. Only for the event
+ * Publishes ACME certificates and challenges to the proxy through the {@link CertificateRegistry}, and updates the
+ * {@link WantedCertificates}. Changes are batched, because each update iterates over all hosts. Confined to the event
  * thread.
  */
 final class CertificatePublisher {
@@ -33,7 +33,7 @@ final class CertificatePublisher {
         this.settings = settings;
     }
 
-    /** @param hosts that applications hold at TLS listeners, in lower case, each with the rights of its owner */
+    /** @param hosts the lower-case hosts that applications serve on TLS listeners, each with its owner's rights */
     void held(Map<String, Claims> hosts) {
         stale |= !hosts.equals(held);
         held = hosts;
@@ -43,7 +43,7 @@ final class CertificatePublisher {
         return Optional.ofNullable(held.get(host));
     }
 
-    /** Has to be called after a change of certificates or orders. The next {@link #refreshIfStale} publishes it. */
+    /** Must be called after certificates or orders change. The next {@link #refreshIfStale} publishes the change. */
     void markStale() {
         stale = true;
     }
@@ -54,12 +54,12 @@ final class CertificatePublisher {
         }
     }
 
-    /** Publishes the challenges at once, because an authority or another load balancer is waiting for them. */
+    /** Publishes the challenges immediately, because the CA or another load balancer is waiting for them. */
     void publishChallenges() {
         registry.challenges(state.challenges().specs());
     }
 
-    /** Decides again which certificates are wanted, and publishes all. */
+    /** Recomputes which certificates are wanted, and publishes all certificates and challenges. */
     void refresh() {
         stale = false;
         Set<String> files = registry.hostsOfValid(CertificateSource.FILE);
@@ -93,12 +93,14 @@ final class CertificatePublisher {
     }
 
     /**
-     * Whether clients get to see the ordered certificate of a host. If another certificate covers the host too, the
-     * ordered one must be wanted and valid: an old order must not hide a newer file, and an expired certificate must
-     * not hide a valid one.
+     * Returns whether a host's ACME certificate should be presented to clients.
      *
-     * @param files names in the operator's certificate files that are valid now
-     * @param valid hosts with an ordered certificate that is valid now
+     * <p>If nothing else covers the host, it always is. If a certificate file or a wildcard certificate covers the host
+     * too, an expired or obsolete ACME certificate is withheld, so that clients get the other one.
+     *
+     * @param wanted whether the host's ACME certificate is still being renewed; false means obsolete
+     * @param files the names in the operator's currently valid certificate files
+     * @param valid the hosts that have a currently valid ACME certificate
      */
     static boolean isShown(String host, boolean wanted, Set<String> files, Set<String> valid) {
         boolean covered = CertificateNames.covers(files, host) || valid.contains(CertificateNames.wildcard(host));

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the automatic certificates of this load balancer with the others. Load balancers first exchange a {@link Hello}. Those
- * that use the same CA then replicate the {@link CertificateTable}, and serve and check each other's challenges. Only for the event thread.
+ * Shares automatic certificates between this load balancer and the other load balancers. They first exchange a {@link
+ * Hello}. Load balancers that use the same CA then replicate the {@link CertificateTable}, and serve and check each
+ * other's challenges. Must be used only on the event thread.
  */
 final class CertificateSharing {
     /** @param key the sender's {@link SealedBox#publicKey()} */
@@ -68,7 +69,10 @@ final class CertificateSharing {
 
     static final Question<Hello, Hello> HELLO = new Question<>("acme-hello", HELLO_CODEC, HELLO_CODEC);
 
-    /** The answer is empty. It is sent when the receiver's proxy serves the challenges. */
+    /**
+     * Asks another load balancer to serve a list of challenges. The receiver sends an empty response once its proxy is
+     * serving them.
+     */
     static final Question<ActiveChallenges.Listing, String> SHOW =
             new Question<>("acme-challenges", Codec.of(ActiveChallenges.Listing.class), Codec.TEXT);
 
@@ -108,7 +112,11 @@ final class CertificateSharing {
         this.replicated = new ReplicatedTable<>(CertificateTable.DEFINITION, table, peers, roster, worker);
     }
 
-    /** Accepts only an IP address, because a name would cause a DNS query. The sender's interface after a '%' is dropped. */
+    /**
+     * Parses an address received from another load balancer. Host names are rejected, because resolving them would
+     * cause a DNS query. An IPv6 zone suffix such as {@code %eth0} is dropped, because it names an interface of the
+     * sender.
+     */
     private static InetAddress parseAddress(String text) {
         return IpLiteral.parse(text.replaceFirst("%.*", "")).orElseThrow();
     }
@@ -136,10 +144,14 @@ final class CertificateSharing {
         tick();
     }
 
-    /** Sends the hellos that are due, and stops waiting for load balancers that do not take part. */
+    /**
+     * Sends the periodic hello messages that are due. Also stops waiting for challenge confirmations from load
+     * balancers that do not use automatic certificates.
+     */
     void tick() {
         for (String id : state.members().dueForHello(state.now())) {
-            // A load balancer without automatic certificates never answers, so resending would be wasted.
+            // Turn off resending for a peer that appears not to use automatic certificates, because such a peer never
+            // answers.
             boolean once = state.members().nonParticipants(state.now()).contains(id);
             peers.ask(
                     once ? HELLO.withResendInterval(Duration.ZERO) : HELLO,
@@ -232,7 +244,7 @@ final class CertificateSharing {
                                 new PreflightCheck.Result(result.outcome(), OrderFailure.printable(result.detail()))));
     }
 
-    /** Addresses of all load balancers that take part, this one included. */
+    /** Returns the addresses of this load balancer and all participating peers. */
     Set<InetAddress> addresses() {
         Set<InetAddress> all = new HashSet<>(ownAddresses.get());
         all.addAll(state.members().addresses());

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ordered certificates that this load balancer has, in memory and on disk. Each is one PEM file with its key. A
- * certificate that cannot be written is used all the same, and written later. Not thread-safe.
+ * Stores this load balancer's ACME certificates in memory and on disk, with one PEM file for each certificate and its
+ * key. A certificate that cannot be saved is still used, and the write is retried later. Not thread-safe.
  */
 final class CertificateStore {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateStore.class);
@@ -33,13 +33,19 @@ final class CertificateStore {
     private static final String ENDING = ".pem";
     private static final String WILDCARD = "*";
 
-    /** Stands for the wildcard in file names. It is allowed in every file system and in no host name. */
+    /**
+     * Replaces the wildcard in file names. This character is valid on every file system and never appears in a host
+     * name.
+     */
     private static final String WILDCARD_ON_DISK = "+";
 
-    /** A certificate of an unwanted host is kept for this time after it expired. */
+    /** How long an expired certificate is kept if its host no longer needs an automatic certificate. */
     private static final Duration KEPT = Duration.ofDays(7);
 
-    /** Those of all wanted hosts, and as many of hosts that are not wanted at the moment. */
+    /**
+     * Maximum number of stored certificates. It leaves room for all hosts that need a certificate, plus an equal number
+     * of hosts that no longer do.
+     */
     static final int MAX_CERTIFICATES = 2 * WantedCertificates.MAX_HOSTS;
 
     private final StateDirectory directory;
@@ -53,16 +59,16 @@ final class CertificateStore {
         this(directory, MAX_CERTIFICATES);
     }
 
-    /** @param most certificates to keep; more than are ever wanted */
+    /** @param most the maximum number of certificates to keep; must exceed the number of wanted hosts */
     CertificateStore(StateDirectory directory, int most) {
         this.directory = directory;
         this.most = most;
     }
 
     /**
-     * Reads all files.
+     * Loads all certificate files.
      *
-     * @return what could not be read, one line each
+     * @return one error message for each file that could not be read
      */
     List<String> load() {
         List<String> problems = new ArrayList<>();
@@ -92,7 +98,7 @@ final class CertificateStore {
         return certificates.values();
     }
 
-    /** Hosts with a certificate that is valid now. */
+    /** Returns the hosts that have a currently valid certificate. */
     Set<String> validHosts(Instant now) {
         Set<String> valid = new LinkedHashSet<>();
         for (IssuedCertificate certificate : certificates.values()) {
@@ -104,10 +110,10 @@ final class CertificateStore {
     }
 
     /**
-     * Keeps a certificate if it is better than the present one for its host.
+     * Stores a certificate unless its host already has a newer one.
      *
      * @param wanted hosts whose certificates are never removed to make room
-     * @return whether it was kept
+     * @return whether the certificate was stored
      */
     boolean add(IssuedCertificate candidate, Set<String> wanted) {
         IssuedCertificate present = certificates.get(candidate.host());
@@ -128,7 +134,12 @@ final class CertificateStore {
         return true;
     }
 
-    /** Removes the certificate that expires first among those of unwanted hosts. False if that is the candidate. */
+    /**
+     * Makes room for {@code candidate} by evicting the certificate that expires first. Certificates for hosts in {@code
+     * wanted} are never evicted.
+     *
+     * @return false if nothing can be evicted, or if these rules pick {@code candidate} itself
+     */
     private boolean makeRoom(IssuedCertificate candidate, Set<String> wanted) {
         Optional<IssuedCertificate> first = Stream.concat(certificates.values().stream(), Stream.of(candidate))
                 .filter(one -> !wanted.contains(one.host()))
@@ -141,7 +152,7 @@ final class CertificateStore {
         return true;
     }
 
-    /** Deletes certificates of unwanted hosts that expired some time ago. */
+    /** Deletes certificates that expired some time ago, unless their host is in {@code wanted}. */
     void prune(Set<String> wanted, Instant now) {
         for (IssuedCertificate certificate : List.copyOf(certificates.values())) {
             if (!wanted.contains(certificate.host())

@@ -19,13 +19,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Presents the certificates, the account and the order ledger as the storage of a replicated table. Private keys leave this class
- * only in a {@link SealedBox} for one receiver. Only for the event thread.
+ * The storage behind the replicated table that holds the certificates, the account and the order ledger. A private key
+ * is exported only inside a {@link SealedBox}, encrypted for a single receiver. Confined to the event thread.
  */
 final class CertificateTable implements TableStorage<CertificateTable.Entry> {
     /**
-     * Entries are fetched in this order. The lost accounts must be known before an account is compared, and a certificate must arrive
-     * before the record which says that its host needs no order.
+     * The kinds of entries, in the order in which they are fetched from a peer.
+     *
+     * <p>{@code LEDGER} precedes {@code ACCOUNT}, because the receiver uses the ledger to reject an account that the CA
+     * no longer knows.
+     *
+     * <p>{@code CERTIFICATE} precedes {@code HOST_RECORD}, because the record tells the receiver not to order a
+     * certificate for that host. The receiver should have one by then.
      */
     enum Kind {
         /** The part of the ledger that applies to all hosts. */

@@ -3,12 +3,19 @@ package io.scrimplb.app.acme.order;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** The wait of a load balancer that starts for the certificates of the others. Thread-safe. */
+/** Decides how long a starting load balancer waits to receive certificates from its peers. Thread-safe. */
 final class CertificateWait {
-    /** Long enough for a split cluster to merge. Without certificates every client would get a self-signed one. */
+    /**
+     * How long a starting load balancer normally waits for its peers to send their certificates. This is long enough
+     * for a split cluster to merge. Giving up sooner could leave the load balancer without certificates, so that every
+     * client would get a self-signed certificate.
+     */
     private static final Duration LIMIT = AcmeMembers.SYNC_TIMEOUT;
 
-    /** Shorter than {@code --replace} waits for the new process. */
+    /**
+     * A shorter timeout for receiving certificates from peers. It applies, for example, when this process replaces
+     * another. It must expire before {@code --replace} stops waiting for the new process to become ready.
+     */
     private static final Duration SHORT_LIMIT = Duration.ofSeconds(10);
 
     private final LongSupplier nanoTime;
@@ -20,18 +27,21 @@ final class CertificateWait {
     private boolean awaiting = true;
     private boolean over;
 
-    /** @param nanoTime as {@link System#nanoTime} */
+    /** @param nanoTime a time source equivalent to {@link System#nanoTime} */
     CertificateWait(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.sinceNanos = nanoTime.getAsLong();
     }
 
-    /** Starts the time again. */
+    /** Restarts the timer. */
     synchronized void restart() {
         sinceNanos = nanoTime.getAsLong();
     }
 
-    /** Clients would gain little from a long wait. */
+    /**
+     * Reduces the time to wait for certificates from peers. Used when waiting longer would gain little, for example
+     * because valid certificates were loaded from disk.
+     */
     synchronized void shorten() {
         shortened = true;
     }
@@ -41,8 +51,11 @@ final class CertificateWait {
     }
 
     /**
-     * The first view starts the time again, because nobody could send anything before. So does the first with another load
-     * balancer, unless the wait is shortened. Until {@link #viewHandled}, somebody counts as awaited.
+     * Records a change in cluster membership. The wait then continues until the change has been processed ({@link
+     * #viewHandled}) or the timeout expires.
+     *
+     * <p>No certificates can arrive while this load balancer is alone. The timeout therefore restarts when it joins the
+     * cluster. Unless {@code shorten()} was called, it also restarts when the first peer appears.
      */
     synchronized void viewChanged(boolean hasAnother) {
         if (!joined || (hasAnother && !metAnother && !shortened)) {
@@ -53,7 +66,7 @@ final class CertificateWait {
         unhandledViews++;
     }
 
-    /** {@link #awaiting} has been called for a view. */
+    /** Records that a view change has been processed and {@link #awaiting} has been updated for it. */
     synchronized void viewHandled() {
         unhandledViews--;
     }
@@ -67,7 +80,10 @@ final class CertificateWait {
         return awaiting;
     }
 
-    /** Ends the wait if nobody is awaited or the time is over. Returns whether it has ended; it never begins again. */
+    /**
+     * Returns whether the wait for the peers' certificates is over, because all have arrived or the timeout has
+     * expired. Once true, the result stays true.
+     */
     synchronized boolean tryToEnd() {
         Duration limit = joined && !shortened ? LIMIT : SHORT_LIMIT;
         boolean complete = !awaiting && unhandledViews == 0;

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 final class DnsHook implements DnsSolver {
     private static final Logger LOG = LoggerFactory.getLogger(DnsHook.class);
-    /** Enough for a record to reach all name servers of a zone. */
+    /** Timeout for the hook, long enough for a record to reach all name servers of a zone. */
     static final Duration LONGEST = Duration.ofMinutes(5);
 
     private final Path program;
@@ -32,7 +32,7 @@ final class DnsHook implements DnsSolver {
         this.longest = longest;
     }
 
-    /** The program gets the name as it is, and follows a CNAME itself if it has to. */
+    /** Passes the name to the program unchanged. The program must follow any CNAME itself. */
     @Override
     public Proof prepare(String name, String value, Predicate<String> permitted) {
         return new Proof() {
@@ -52,7 +52,7 @@ final class DnsHook implements DnsSolver {
         run("present", name, value);
     }
 
-    /** Only logs a failure, because a leftover record does no harm. */
+    /** Removes the record. Failures are only logged, because a leftover record is harmless. */
     void cleanup(String name, String value) throws InterruptedException {
         try {
             run("cleanup", name, value);

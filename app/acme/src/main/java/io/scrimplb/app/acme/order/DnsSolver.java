@@ -6,24 +6,24 @@ import java.util.function.Predicate;
 /** Creates and removes the TXT records of DNS-01 (RFC 8555, 8.4). Blocks. Thread-safe. */
 interface DnsSolver {
     /**
-     * Decides where a record belongs, and changes nothing yet.
+     * Determines where a record must be created, without changing anything.
      *
-     * @param name such as {@code _acme-challenge.example.com}
-     * @param permitted other names that may get the record, if a CNAME leads there
-     * @throws IOException the message is one line without secrets
+     * @param name a name such as {@code _acme-challenge.example.com}
+     * @param permitted tests whether the record may be created at the target of a CNAME
+     * @throws IOException with a one-line message that contains no secrets
      */
     Proof prepare(String name, String value, Predicate<String> permitted) throws IOException;
 
-    /** One record. */
+    /** A TXT record that can be created and removed. */
     interface Proof {
         /**
-         * Returns when the authority can see the record.
+         * Creates the record and waits until it is visible to the CA.
          *
-         * @throws IOException the message is one line without secrets
+         * @throws IOException with a one-line message that contains no secrets
          */
         void present() throws IOException, InterruptedException;
 
-        /** Only logs a failure, because a leftover record does no harm. */
+        /** Removes the record. Failures are only logged, because a leftover record is harmless. */
         void cleanup() throws InterruptedException;
     }
 }

@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proves to the authority that a host is ours (RFC 8555, 7.5.1). It asks the authority to look only when all load
- * balancers answer the challenge. Blocks.
+ * Proves control of a host to the CA (RFC 8555, 7.5.1). Validation is triggered only after all load balancers are
+ * serving the challenge. Blocks.
  */
 final class DomainValidation {
     private static final Logger LOG = LoggerFactory.getLogger(DomainValidation.class);
 
-    /** Time for the authority to look. Some do so from several places, one after the other. */
+    /** How long to wait for validation. Some CAs validate from several locations in sequence. */
     static final Duration LONGEST = Duration.ofMinutes(2);
 
     private static final String RECORD = "_acme-challenge.";
@@ -47,10 +47,11 @@ final class DomainValidation {
     }
 
     /**
-     * Chooses the type of challenge for a host. Without a configured one, the attempts take HTTP-01, TLS-ALPN-01 and DNS-01 in turn.
+     * Chooses the challenge type for a host. If no type is configured, successive attempts rotate through HTTP-01,
+     * TLS-ALPN-01 and DNS-01.
      *
-     * @param streak failures since the last success
-     * @param provider whether {@code acme.dns} is set; otherwise DNS-01 gets no turn
+     * @param streak the number of failures since the last success
+     * @param provider whether {@code acme.dns} is set; if not, the rotation skips DNS-01
      */
     static AcmeConfig.Challenge type(AcmeConfig.Challenge configured, String host, int streak, boolean provider) {
         if (host.startsWith("*.")) {
@@ -73,7 +74,7 @@ final class DomainValidation {
             removeLeftover(authorization);
         }
         if (authorization.getStatus() == Status.VALID) {
-            // The authority remembers an earlier validation.
+            // There is nothing to prove, because the CA still accepts an earlier validation of this host.
             return;
         }
         if (authorization.getStatus() != Status.PENDING) {
@@ -139,14 +140,15 @@ final class DomainValidation {
             Thread.currentThread().interrupt();
             throw e;
         } finally {
-            // A stopped order is resumed by another load balancer, which needs the same record and removes it.
+            // Remove the DNS record, unless the order was interrupted. Another load balancer will resume an interrupted
+            // order, and still needs the record.
             if (proof != null && !Thread.currentThread().isInterrupted()) {
                 proof.cleanup();
             }
         }
     }
 
-    /** The earlier attempt may have been stopped while the authority looked at its record. */
+    /** Removes a DNS record that an earlier attempt may have left behind when it was stopped during validation. */
     private void removeLeftover(Authorization authorization) throws InterruptedException {
         Optional<Dns01Challenge> challenge = authorization.findChallenge(Dns01Challenge.class);
         try {
@@ -168,13 +170,16 @@ final class DomainValidation {
                         name -> rights.isPresent() && mayWrite(rights.get(), name));
     }
 
-    /** Whether the holder of a token may cause a TXT record: at one of its domains, or at the name that proves one. */
+    /**
+     * Returns whether an application's owner may have a TXT record created at {@code name}. The name must be a domain
+     * that the owner's token allows, optionally prefixed with {@code _acme-challenge.}.
+     */
     static boolean mayWrite(Claims rights, String name) {
         String domain = name.startsWith(RECORD) ? name.substring(RECORD.length()) : name;
         return rights.allowsDomain(name) || rights.allowsDomain(domain);
     }
 
-    /** The name of the DNS record that proves a host (RFC 8555, 8.4). */
+    /** Returns the name of the DNS-01 challenge record for a host (RFC 8555, 8.4). */
     static String record(String host) {
         return RECORD + (host.startsWith("*.") ? host.substring(2) : host);
     }
@@ -192,7 +197,8 @@ final class DomainValidation {
             try {
                 challenge.trigger();
             } catch (AcmeServerException e) {
-                // The load balancer that began the order may have triggered it, and the authority has just finished.
+                // Ignore the error if the challenge is no longer pending. When an order is resumed, the previous load
+                // balancer may already have triggered the challenge.
                 challenge.fetch();
                 if (challenge.getStatus() == Status.PENDING) {
                     throw e;

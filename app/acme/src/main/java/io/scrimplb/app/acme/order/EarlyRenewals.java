@@ -7,14 +7,18 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * Lets operators renew a certificate before its time, or try a failed order again without waiting. The request is an entry in the
- * {@link OrderLedger}, so it reaches the load balancer that orders. All limits of the ledger stay in force. Only for the event thread.
+ * Lets operators renew a certificate early or retry a failed order without waiting. The request is written to the
+ * shared {@link OrderLedger}, where the load balancer that orders certificates picks it up. The ledger's rate limits
+ * still apply. Confined to the event thread.
  */
 final class EarlyRenewals {
-    /** Let's Encrypt issues five certificates for the same names in a week. This leaves one for a renewal in time. */
+    /**
+     * Minimum age of a certificate before an operator may renew it early. This allows at most four early renewals per
+     * week. Let's Encrypt issues five certificates per week for the same names, so one is left for the regular renewal.
+     */
     static final Duration LEAST_AGE = Duration.ofDays(2);
 
-    /** The same for authorities with short lifetimes: this part of it. */
+    /** For short-lived certificates, the minimum age is the lifetime divided by this number. */
     private static final int AGE_PART = 3;
 
     private final AcmeState state;
@@ -34,7 +38,7 @@ final class EarlyRenewals {
         }
         Instant now = state.now();
         Optional<Instant> earliest = state.certificates().certificate(host).map(EarlyRenewals::earliest);
-        // A renewal that failed may be tried again.
+        // Refuse to renew a recently issued certificate, unless the operator is retrying a failed renewal.
         if (earliest.filter(now::isBefore).isPresent()
                 && state.ledger().host(host).streak() == 0) {
             return new RenewalReply(

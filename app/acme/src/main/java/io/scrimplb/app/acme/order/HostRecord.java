@@ -10,18 +10,18 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * The history of the orders for one host, as the {@link OrderLedger} keeps it. Immutable. All load balancers have the
- * same record once they have exchanged theirs.
+ * The order history of one host in the {@link OrderLedger}. All load balancers converge on the same record. Immutable.
  *
- * @param updated when this record was written; of two records for a host the later one wins
- * @param failures times of failures that the authority counted, in the last hour, oldest first
- * @param streak failures of any kind since the last success
- * @param refusals how many of these the authority counted
- * @param notBefore earliest time of the next attempt
- * @param limitedUntil the authority itself refuses earlier attempts; not after {@code notBefore}
- * @param reason of the last failure, one line; empty after a success and before the first attempt has ended
- * @param order URL of an order that can be resumed
- * @param window when the authority suggests to renew the certificate
+ * @param updated when this record was written; the later of two records wins
+ * @param failures the times of the failures that the CA counted in the last hour, oldest first
+ * @param streak the number of failures of any kind since the last success
+ * @param refusals how many of those failures the CA counted
+ * @param notBefore the earliest time for the next attempt
+ * @param limitedUntil the end of a rate limit imposed by the CA; not after {@code notBefore}
+ * @param reason a one-line description of the last failure; empty after a success and before the first attempt has
+ *     ended
+ * @param order the URL of an order that can be resumed
+ * @param window the renewal window that the CA suggests
  */
 record HostRecord(
         Instant updated,
@@ -33,14 +33,14 @@ record HostRecord(
         @JsonProperty("cause") String reason,
         Optional<String> order,
         @JsonUnwrapped Optional<RenewalSchedule.Window> window) {
-    /** Let's Encrypt allows {@value #MAX_FAILURES} failures of a host in this time. */
+    /** The period in which Let's Encrypt allows {@value #MAX_FAILURES} failures per host. */
     static final Duration COUNTED = Duration.ofHours(1);
 
     static final int MAX_FAILURES = 5;
 
     private static final int MAX_URL_CHARACTERS = 1_000;
 
-    /** A host that was never ordered for. */
+    /** The record for a host without any previous orders. */
     static final HostRecord NEW = new HostRecord(
             Instant.EPOCH, List.of(), 0, 0, Instant.EPOCH, Instant.EPOCH, "", Optional.empty(), Optional.empty());
 
@@ -53,8 +53,8 @@ record HostRecord(
     }
 
     /**
-     * The earliest time of the next attempt: after the pause, and with at most {@value #MAX_FAILURES} failures in an
-     * hour.
+     * Returns the earliest time for the next attempt, respecting both the backoff and the limit of {@value
+     * #MAX_FAILURES} failures per hour.
      */
     Instant nextAttempt() {
         if (failures.size() < MAX_FAILURES) {
@@ -64,7 +64,12 @@ record HostRecord(
         return counted.isAfter(notBefore) ? counted : notBefore;
     }
 
-    /** A change must outrank this record even if a faster clock wrote it, or the next comparison with a peer would undo the change. */
+    /**
+     * Returns the timestamp for the next version of this record, normally {@code now}.
+     *
+     * <p>A peer whose clock is ahead may have set {@code updated} to a time in the near future. The result is then just
+     * after {@code updated}. Merging keeps the later record, so the old version would otherwise replace the new one.
+     */
     private Instant nextUpdate(Instant now) {
         return now.isAfter(updated) || updated.isAfter(now.plus(OrderLedger.FUTURE)) ? now : updated.plusMillis(1);
     }
@@ -102,7 +107,10 @@ record HostRecord(
                 window);
     }
 
-    /** The failures of the last hour are kept, because the authority still counts them. */
+    /**
+     * Returns the record after a successful order. Failures from the last hour are kept, because they still count
+     * toward the CA's rate limit.
+     */
     HostRecord succeeded(Instant restUntil, Instant now) {
         return new HostRecord(
                 nextUpdate(now), counted(now), 0, 0, restUntil, Instant.EPOCH, "", Optional.empty(), Optional.empty());
@@ -126,9 +134,10 @@ record HostRecord(
     }
 
     /**
-     * An operator wants a certificate now, whatever the pause after the last failure. Only a time that the authority named stays in force.
+     * Returns the record after an operator has requested a certificate. The backoff is shortened, but a retry time set
+     * by the CA still applies.
      *
-     * @param rest least time since the last entry
+     * @param rest the minimum time between the last update and the next attempt
      */
     HostRecord requested(Duration rest, Instant now) {
         Instant earliest = updated.plus(rest).isAfter(now) ? updated.plus(rest) : now;
@@ -145,7 +154,7 @@ record HostRecord(
                 Optional.of(RenewalSchedule.Window.requested(now)));
     }
 
-    /** Joins the records of two load balancers: the later one, with the failures of both. */
+    /** Merges the records of two load balancers, keeping the later record and the failure times of both. */
     HostRecord merged(HostRecord other) {
         HostRecord later = other.updated.isAfter(updated) ? other : this;
         TreeSet<Instant> all = new TreeSet<>(failures);

@@ -21,23 +21,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate that an authority signed for one host, with its key. Immutable. {@link #toString} does not show the
- * key.
+ * A certificate that the CA has issued for one host, together with its key. Immutable. {@link #toString} omits the key.
  */
 final class IssuedCertificate {
     /**
-     * The greater of two certificates for a host is used: the one that was signed later, even if its lifetime is
-     * shorter. If both begin in the same second, the one that expires later wins, then the one with the greater
-     * fingerprint. So all load balancers choose the same one without asking each other.
+     * Ranks the certificates for a host, so that all load balancers independently choose the same certificate. The most
+     * recently issued certificate ranks highest, even if its lifetime is shorter. Ties are broken by later expiry and
+     * then by fingerprint.
      */
     static final Comparator<IssuedCertificate> BETTER = Comparator.comparing(IssuedCertificate::notBefore)
             .thenComparing(IssuedCertificate::notAfter)
             .thenComparing(certificate -> certificate.fingerprint, Arrays::compareUnsigned);
 
-    /** Bytes of a fingerprint in a short name; enough to tell the certificates of one cluster apart. */
+    /**
+     * Number of leading fingerprint bytes that load balancers use as a certificate's ID. This is enough to distinguish
+     * the certificates of one cluster.
+     */
     static final int SHORT_BYTES = 8;
 
-    /** Certificates of one chain; authorities send two to four. */
+    /** Maximum chain length. CAs typically send two to four certificates. */
     private static final int MAX_CHAIN = 10;
 
     private final String host;
@@ -61,9 +63,11 @@ final class IssuedCertificate {
     }
 
     /**
-     * Reads the form that is kept on disk and sent to other load balancers: the key, then the chain.
+     * Parses PEM text that contains the private key followed by the certificate chain. This format is used on disk and
+     * between load balancers.
      *
-     * @throws GeneralSecurityException if the certificate is not for this host, or the key does not belong to it
+     * @throws GeneralSecurityException if the certificate is not for this host, or the key does not match the
+     *     certificate
      */
     static IssuedCertificate read(String host, String pem) throws GeneralSecurityException {
         byte[] text = pem.getBytes(StandardCharsets.ISO_8859_1);
@@ -93,7 +97,7 @@ final class IssuedCertificate {
         return new IssuedCertificate(host, chain, key);
     }
 
-    /** In lower case; {@code *.example.com} for a wildcard. */
+    /** Returns the lower-case host name, such as {@code *.example.com} for a wildcard. */
     String host() {
         return host;
     }
@@ -118,12 +122,18 @@ final class IssuedCertificate {
         return leaf().getNotAfter().toInstant();
     }
 
-    /** Identifies the certificate among load balancers: the beginning of the SHA-256 of the host's certificate. */
+    /**
+     * Returns the ID by which load balancers refer to this certificate, which is a prefix of the leaf's SHA-256
+     * fingerprint.
+     */
     String shortName() {
         return shortName;
     }
 
-    /** A number from 0 to below 1, the same on all load balancers, to spread renewals. */
+    /**
+     * Returns a pseudorandom number in [0, 1) that is used to spread out renewals. It is identical on all load
+     * balancers.
+     */
     double chance() {
         return new BigInteger(1, Arrays.copyOfRange(fingerprint, SHORT_BYTES, SHORT_BYTES + 4)).doubleValue()
                 / (1L << 32);

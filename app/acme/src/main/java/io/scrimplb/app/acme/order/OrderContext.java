@@ -16,8 +16,8 @@ import java.util.concurrent.TimeoutException;
 import org.shredzone.acme4j.exception.AcmeException;
 
 /**
- * What a running order needs from this load balancer and the others. Orders run on threads of their own, while all
- * state belongs to the event thread, so most methods wait for that thread. All of them wait for a limited time only.
+ * Gives a running order access to the local state and to the other load balancers. Orders run on their own threads
+ * while the state is confined to the event thread, so most methods wait for that thread. Every wait has a timeout.
  * Thread-safe.
  */
 final class OrderContext {
@@ -60,7 +60,7 @@ final class OrderContext {
         return state.now();
     }
 
-    /** The account of the cluster. Creates and shares one if there is none. */
+    /** Returns the cluster's account, creating and sharing it if necessary. */
     AcmeAccount account() throws AcmeException, IOException, InterruptedException {
         synchronized (accountLock) {
             Optional<AcmeAccount> known = workers.call(state::account);
@@ -77,7 +77,7 @@ final class OrderContext {
         }
     }
 
-    /** The authority does not know the account any more. */
+    /** Discards an account that the CA no longer knows, and notifies the peers. */
     void accountLost(AcmeAccount account) {
         workers.events().execute(() -> {
             state.loseAccount(account);
@@ -85,7 +85,7 @@ final class OrderContext {
         });
     }
 
-    /** An order was made. Saves its URL and sends it to the others, so that any load balancer can resume the order. */
+    /** Saves the URL of a new order and sends it to the peers, so that any load balancer can resume the order. */
     void ordered(String host, String orderUrl) throws InterruptedException {
         workers.call(() -> {
             state.ledger().ordered(host, orderUrl, now());
@@ -94,7 +94,7 @@ final class OrderContext {
         });
     }
 
-    /** Saves the ledger and sends the entry of a host to the others. Only for the event thread. */
+    /** Saves the ledger and sends a host's entry to the peers. Must be called on the event thread. */
     void saveLedgerOf(String host) {
         state.ledgerChanged();
         state.saveLedger();
@@ -102,12 +102,13 @@ final class OrderContext {
     }
 
     /**
-     * Lets all load balancers answer a challenge, and waits until they do.
+     * Publishes a challenge and waits until all load balancers are serving it.
      *
-     * @throws OrderFailure if one of them does not confirm that in time
+     * @throws OrderFailure if a load balancer does not confirm in time
      */
     void show(SharedChallenge challenge) throws OrderFailure, InterruptedException {
-        // Cancelled at the end in any case, also after an interrupt, so that nobody waits for it any more.
+        // Completes when all load balancers serve the challenge. Always cancel it at the end, even after an interrupt,
+        // or it would stay in the waiting list of ActiveChallenges.
         CompletableFuture<Void> everywhere = new CompletableFuture<>();
         try {
             long revision = workers.call(() -> {
@@ -129,7 +130,7 @@ final class OrderContext {
         }
     }
 
-    /** The challenge is no longer needed. */
+    /** Withdraws a challenge from all load balancers. */
     void hide(SharedChallenge challenge) {
         workers.events().execute(() -> {
             state.challenges().remove(challenge);
@@ -138,17 +139,20 @@ final class OrderContext {
         });
     }
 
-    /** What the owner of a host may claim; empty if no application holds the host any more. */
+    /**
+     * Returns the permissions of whoever owns the application that serves the host, or empty if no application serves
+     * the host any longer.
+     */
     Optional<Claims> rights(String host) throws InterruptedException {
         return workers.call(() -> publisher.rights(host));
     }
 
-    /** Addresses of all load balancers. */
+    /** Returns the addresses of all load balancers. */
     Set<InetAddress> addresses() throws InterruptedException {
         return workers.call(sharing::addresses);
     }
 
-    /** Fetches a challenge through its public address; from another load balancer if there is one. */
+    /** Fetches a challenge through its public address, using another load balancer if one is available. */
     PreflightCheck.Result fetch(SharedChallenge.Http challenge) throws InterruptedException {
         int port = settings.httpPort();
         List<String> others =

@@ -16,28 +16,34 @@ import org.shredzone.acme4j.exception.AcmeRateLimitedException;
 import org.shredzone.acme4j.exception.AcmeServerException;
 
 /**
- * Why an order did not lead to a certificate. An order throws it, and the {@link OrderLedger} derives the time of the
- * next attempt from it. Failures are expected, so it carries no stack trace. Immutable.
+ * Thrown when an order does not produce a certificate. The {@link OrderLedger} uses it to schedule the next attempt.
+ * Failures are expected, so the exception has no stack trace. Immutable.
  */
 final class OrderFailure extends Exception {
-    /** Longest reason in characters; what an authority sends may be of any length. */
+    /** Maximum length of a reason, because messages from the CA can be arbitrarily long. */
     static final int MAX_REASON_CHARACTERS = 400;
 
     private static final long serialVersionUID = 1;
 
-    /** Pause after a rate limit if the authority does not say how long it lasts. */
+    /** Retry delay after a rate limit error if the CA does not specify one. */
     private static final Duration RATE_LIMITED = Duration.ofHours(1);
 
     private static final String INTERNAL_ERROR = "serverInternal";
     private static final String NO_ACCOUNT = "accountDoesNotExist";
 
-    /** How acme4j reports an answer without a problem document, such as one from a proxy in front of the authority. */
+    /**
+     * Matches acme4j's message for an error response without a problem document, such as from a proxy in front of the
+     * CA.
+     */
     private static final Pattern UNAVAILABLE = Pattern.compile("HTTP (429|5[0-9]{2})");
 
     enum Kind {
-        /** The authority refused, or its validation failed. It limits such failures for each host. */
+        /** The CA rejected the order or validation failed. The CA limits the rate of such failures per host. */
         AUTHORITY,
-        /** It failed before the authority counted anything: DNS points elsewhere, or the network is down. */
+        /**
+         * The order failed without counting toward the CA's limits, for example because DNS points elsewhere or the
+         * network is down.
+         */
         LOCAL
     }
 
@@ -57,17 +63,17 @@ final class OrderFailure extends Exception {
         this.resumable = resumable;
     }
 
-    /** Fails one host. The order, if there is one, can be resumed. */
+    /** Creates a local failure that affects one host. Any existing order can be resumed. */
     static OrderFailure local(String reason) {
         return new OrderFailure(Kind.LOCAL, printable(reason), null, false, true);
     }
 
-    /** Fails one host and ends its order. */
+    /** Creates a CA failure that affects one host and ends its order. */
     static OrderFailure authority(String reason) {
         return new OrderFailure(Kind.AUTHORITY, printable(reason), null, false, false);
     }
 
-    /** Translates an exception of acme4j or of the network. */
+    /** Converts an acme4j or network exception. */
     static OrderFailure of(Exception fault, Instant now) {
         if (fault instanceof AcmeLazyLoadingException lazy && lazy.getCause() instanceof AcmeException cause) {
             return of(cause, now);
@@ -79,7 +85,8 @@ final class OrderFailure extends Exception {
         }
         if (fault instanceof AcmeServerException refused) {
             OrderFailure failure = authority(text(refused.getProblem()));
-            // An overloaded authority says this too (RFC 8555, 6.7).
+            // After a serverInternal error (RFC 8555, 6.7), pause the orders for all hosts, because the CA may be
+            // overloaded.
             return isOf(refused, INTERNAL_ERROR) ? failure.forAllHosts() : failure;
         }
         if (fault instanceof AcmeNetworkException || fault instanceof IOException) {
@@ -91,17 +98,17 @@ final class OrderFailure extends Exception {
         return unavailable ? failure.forAllHosts() : failure;
     }
 
-    /** The same, with the earliest time at which the authority accepts another attempt. */
+    /** Returns a copy with the earliest time at which the CA accepts another attempt. */
     OrderFailure notBefore(Instant time) {
         return new OrderFailure(kind, reason, time, forAllHosts, resumable);
     }
 
-    /** The same, for a failure that would have hit any other host too. */
+    /** Returns a copy that is marked as affecting all hosts. */
     OrderFailure forAllHosts() {
         return new OrderFailure(kind, reason, notBefore, true, resumable);
     }
 
-    /** The same, with or without an order at the authority that can be resumed. */
+    /** Returns a copy that specifies whether the order can be resumed. */
     OrderFailure resumable(boolean can) {
         return new OrderFailure(kind, reason, notBefore, forAllHosts, can);
     }
@@ -110,7 +117,7 @@ final class OrderFailure extends Exception {
         return kind;
     }
 
-    /** One printable line without secrets. */
+    /** Returns the reason as a single printable line that contains no secrets. */
     String reason() {
         return reason;
     }
@@ -127,15 +134,20 @@ final class OrderFailure extends Exception {
         return resumable;
     }
 
-    /** Whether the authority does not know the account, for example after it was set up anew. */
+    /**
+     * Returns whether the error means that the CA does not know the account, for example because the CA was
+     * reinstalled.
+     */
     static boolean accountUnknown(Exception fault) {
         return isOf(fault, NO_ACCOUNT);
     }
 
     /**
-     * Whether an order that named its predecessor (RFC 9773, 5) and was refused should be repeated without naming it.
-     * Authorities use different problem types for this: another order named it already, it belongs to another account,
-     * or they have forgotten it. Only a rate limit or an unknown account would stop the second order too.
+     * Returns whether a rejected renewal should be retried as an ordinary new order.
+     *
+     * <p>A renewal names the old certificate in its {@code replaces} field (RFC 9773, 5). The CA may reject that field,
+     * for example if the certificate belongs to another account. CAs use different error types for this, so the result
+     * is true for every error except a rate limit or an unknown account.
      */
     static boolean worthANewOrder(AcmeServerException fault) {
         return !(fault instanceof AcmeRateLimitedException) && !accountUnknown(fault);
@@ -146,7 +158,7 @@ final class OrderFailure extends Exception {
                 && refused.getProblem().getType().toString().endsWith(":" + type);
     }
 
-    /** A problem document (RFC 7807) with the details for each host (RFC 8555, 6.7.1). */
+    /** Formats a problem document (RFC 7807), including its per-host subproblems (RFC 8555, 6.7.1). */
     static String text(Problem problem) {
         String type = problem.getType().toString();
         StringBuilder text = new StringBuilder("the CA says ")
@@ -158,7 +170,7 @@ final class OrderFailure extends Exception {
         return text.toString();
     }
 
-    /** Makes text from outside safe for a log line: visible characters, one line, limited length. */
+    /** Sanitizes untrusted text for logging by truncating it and replacing line breaks and invisible characters. */
     static String printable(String text) {
         StringBuilder clean = new StringBuilder();
         text.codePoints()

@@ -17,70 +17,83 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Remembers orders and failures, and derives from them when a host may be ordered for again. It is kept on disk and is
- * the same on all load balancers, so that neither a restart nor a new leader uses up the authority's limits. Not
- * thread-safe; the time and randomness come from the caller.
+ * Records orders and failures, and computes when the next order for a host is allowed. The ledger is saved to disk and
+ * shared by all load balancers, so that restarts and leader changes cannot exhaust the CA's rate limits. The caller
+ * supplies time and randomness. Not thread-safe.
  */
 final class OrderLedger {
     /**
-     * Let's Encrypt allows an account 300 new orders in three hours. The rest is left for other uses of the account.
+     * Maximum number of new orders in three hours. Let's Encrypt allows 300 per account, and the rest is left for other
+     * uses of the account.
      */
     static final int MAX_ORDERS = 250;
 
     static final Duration ORDERS_COUNTED = Duration.ofHours(3);
 
-    /** Pause after the first failure that the authority counts. It doubles with each further one, up to the longest. */
+    /**
+     * Initial retry delay after a failure that counts toward the CA's rate limits. It doubles with each further
+     * failure, up to a maximum.
+     */
     private static final Duration AUTHORITY_PAUSE = Duration.ofMinutes(1);
 
     private static final Duration LONGEST_AUTHORITY_PAUSE = Duration.ofHours(3);
 
-    /** The longest pause for all hosts, with its random part and some difference between clocks. */
+    /** Upper bound on the global backoff, including jitter and some clock skew. */
     private static final Duration LONGEST_PAUSE_FOR_ALL = LONGEST_AUTHORITY_PAUSE.plusHours(1);
 
-    /** Pause after a failure that costs the authority nothing. Short, since somebody may be fixing DNS right now. */
+    /**
+     * Initial retry delay after a failure that does not count toward the CA's rate limits, such as a DNS record that
+     * points elsewhere. It is short, so that the certificate is ordered soon after the operator fixes the cause.
+     */
     private static final Duration LOCAL_PAUSE = Duration.ofSeconds(15);
 
     private static final Duration LONGEST_LOCAL_PAUSE = Duration.ofMinutes(10);
 
     /**
-     * Pause after a failure if an operator wants the next attempt. So one host cannot use up {@link #MAX_ORDERS}, however
-     * often somebody asks.
+     * Minimum delay before an attempt requested by an operator, so that repeated requests for one host cannot exhaust
+     * {@link #MAX_ORDERS}.
      */
     private static final Duration REQUESTED_PAUSE = Duration.ofMinutes(1);
 
     /**
-     * Longest rest after a success. It ends loops with an authority whose new certificates are no better than the old
-     * ones.
+     * After a successful order, orders for the same host are paused for at most this long. The pause prevents an
+     * endless series of orders if each new certificate is already due for renewal.
      */
     private static final Duration LONGEST_REST = Duration.ofDays(1);
 
-    /** A pause is up to this part longer, at random. */
+    /** Each backoff is randomly extended by up to this fraction. */
     private static final double JITTER = 0.25;
 
-    /** A time further in the future comes from a wrong clock. */
+    /** Timestamps further in the future than this are assumed to come from a wrong clock. */
     static final Duration FUTURE = Duration.ofDays(8);
 
-    /** A host that is no longer wanted is forgotten after this time. */
+    /** How long the order history of a host is kept once the host no longer needs a certificate. */
     private static final Duration REMEMBERED = Duration.ofDays(30);
 
-    /** Keeps the counts of failures from overflowing. With one attempt in ten minutes, it is reached after 19 years. */
+    /**
+     * Upper limit for failure counts, to prevent overflow. At one attempt every ten minutes, reaching it takes 19
+     * years.
+     */
     private static final int MAX_COUNT = 1_000_000;
 
     /**
      * Ledger entries that apply to all hosts. Immutable.
      *
-     * @param notBefore earliest time of the next order, because the authority cannot be reached or refuses all orders
-     * @param streak failures of this kind in succession
-     * @param refusals how many of these came from the authority
-     * @param lostAccounts {@link AcmeAccount#shortName short names} of accounts that the authority no longer knows, the
-     *     latest last. They keep other load balancers from bringing such an account back
+     * @param notBefore the earliest time for the next order, set when the CA is unreachable or rejects all orders
+     * @param streak the number of consecutive failures of this kind
+     * @param refusals how many of those failures came from the CA
+     * @param lostAccounts the {@link AcmeAccount#shortName short names} of accounts that the CA no longer knows, oldest
+     *     first. They prevent peers from reintroducing such an account
      */
     record AllHosts(
             @JsonProperty("all-not-before") Instant notBefore,
             @JsonProperty("all-streak") int streak,
             @JsonProperty("all-refusals") int refusals,
             List<String> lostAccounts) {
-        /** An authority only forgets its accounts when it is set up anew. */
+        /**
+         * Maximum size of {@code lostAccounts}, the list of accounts that the CA no longer knows. A short list is
+         * enough, because a CA forgets accounts only when it is reinstalled.
+         */
         static final int MAX_LOST_ACCOUNTS = 16;
 
         private static final Pattern SHORT_NAME = Pattern.compile("[A-Za-z0-9_-]{1,32}");
@@ -102,7 +115,7 @@ final class OrderLedger {
             return new AllHosts(until, streak + 1, refused, lostAccounts);
         }
 
-        /** The authority dealt with a single host again, so the next pause for all starts short. */
+        /** Resets the global backoff because the CA is processing orders again. */
         AllHosts recovered() {
             return streak == 0 ? this : new AllHosts(notBefore, 0, 0, lostAccounts);
         }
@@ -114,7 +127,10 @@ final class OrderLedger {
             return new AllHosts(notBefore, streak, refusals, more);
         }
 
-        /** Joins the entries of two load balancers: the longer pause, and the lost accounts of both. */
+        /**
+         * Merges the entries of two load balancers. Keeps the backoff that ends later, and combines the lists of
+         * accounts that the CA no longer knows.
+         */
         AllHosts merged(AllHosts other, Instant latest) {
             List<String> more = new ArrayList<>(lostAccounts);
             other.lostAccounts.stream()
@@ -122,7 +138,8 @@ final class OrderLedger {
                     .forEach(more::add);
             boolean later = other.notBefore.isAfter(notBefore) && !other.notBefore.isAfter(latest);
             AllHosts paused = later ? other : this;
-            // A full list stays as it is. Otherwise two load balancers would send each other changes for ever.
+            // If lostAccounts is full, ignore the peer's list. Otherwise, two load balancers with different full lists
+            // would keep evicting and resending each other's entries forever.
             return new AllHosts(
                     paused.notBefore,
                     paused.streak,
@@ -149,7 +166,10 @@ final class OrderLedger {
             return BINDING.toTree(this);
         }
 
-        /** Leaves out invalid host names and records. {@link OrderLedger#merge} limits the number of hosts and orders. */
+        /**
+         * Parses a ledger part, skipping invalid host names and records. {@link OrderLedger#merge} limits the number of
+         * hosts and orders.
+         */
         static Part fromJson(JsonNode json) {
             Part part = BINDING.fromTree(json, Part.class);
             Map<String, HostRecord> hosts = new TreeMap<>(part.hosts());
@@ -162,17 +182,17 @@ final class OrderLedger {
     private final TreeSet<Instant> orders = new TreeSet<>();
     private AllHosts all = AllHosts.NONE;
 
-    /** Limits a number of failures, which may come from a file or from another load balancer. */
+    /** Clamps a failure count to the valid range, since it may come from a file or a peer. */
     static int clampCount(int count) {
         return Math.max(0, Math.min(MAX_COUNT, count));
     }
 
-    /** The whole ledger. */
+    /** Returns the entire ledger. */
     Part contents() {
         return part(hosts);
     }
 
-    /** These records, with everything that applies to all hosts. */
+    /** Returns a ledger part with the given host records and all global entries. */
     Part part(Map<String, HostRecord> records) {
         return new Part(all, List.copyOf(orders), new TreeMap<>(records));
     }
@@ -181,7 +201,7 @@ final class OrderLedger {
         return hosts.getOrDefault(host, HostRecord.NEW);
     }
 
-    /** The authority no longer knows this account. */
+    /** Records that the CA no longer knows this account. */
     void lost(AcmeAccount account) {
         all = all.lost(account.shortName());
     }
@@ -190,20 +210,26 @@ final class OrderLedger {
         return all.lostAccounts().contains(account.shortName());
     }
 
-    /** The earliest time of the next order for a host; {@code now} or earlier if it may be ordered for at once. */
+    /**
+     * Returns the earliest time for a host's next order. The result is not after {@code now} if an order may be placed
+     * immediately.
+     */
     Instant nextAttempt(String host, Instant now) {
         Instant byHost = host(host).nextAttempt();
         if (byHost.isAfter(now.plus(FUTURE))) {
             byHost = now;
         }
-        // Resuming an order does not count as a new one.
+        // Apply the limit on new orders, unless the host has an unfinished order that will be resumed.
         Instant byOrders = host(host).order().isPresent() ? now : nextOrder(now);
         Instant at = byOrders.isAfter(byHost) ? byOrders : byHost;
         Instant forAll = pauseForAll(now);
         return forAll.isAfter(at) ? forAll : at;
     }
 
-    /** When the pause for all hosts ends. One that ends later than any can was made while the clock was wrong. */
+    /**
+     * Returns when the global backoff ends. An impossibly late time is ignored, because it was recorded with a wrong
+     * clock.
+     */
     private Instant pauseForAll(Instant now) {
         return all.notBefore().isAfter(now.plus(LONGEST_PAUSE_FOR_ALL)) ? Instant.EPOCH : all.notBefore();
     }
@@ -216,7 +242,7 @@ final class OrderLedger {
         return new ArrayList<>(orders).get(orders.size() - MAX_ORDERS).plus(ORDERS_COUNTED);
     }
 
-    /** An order was made at the authority. */
+    /** Records that an order was placed with the CA. */
     void ordered(String host, String orderUrl, Instant now) {
         Instant at = now;
         while (!orders.add(at)) {
@@ -225,7 +251,7 @@ final class OrderLedger {
         hosts.put(host, host(host).ordered(orderUrl, now));
     }
 
-    /** @param chance 0 to below 1 */
+    /** @param chance a random number in [0, 1), used for jitter */
     void failed(String host, OrderFailure failure, Instant now, double chance) {
         HostRecord before = host(host);
         Instant next = now.plus(pause(failure.kind(), before.streak(), before.refusals(), chance));
@@ -238,37 +264,43 @@ final class OrderLedger {
         if (!failure.isForAllHosts()) {
             all = all.recovered();
         } else if (!pauseForAll(now).isAfter(now)) {
-            // Orders that ran at the same time report the same failure; it counts once. The time that the authority
-            // names may concern one host only, so it can shorten this pause but not lengthen it.
+            // Pause the orders for all hosts. If the CA gave a retry time, use it only to shorten the pause, because a
+            // long delay may be meant for this host alone.
             Instant until = now.plus(pause(failure.kind(), all.streak(), all.refusals(), chance));
             Instant asked = failure.notBefore().orElse(until);
             all = all.paused(failure.kind(), asked.isBefore(until) && asked.isAfter(now) ? asked : until);
         }
     }
 
-    /** @param lifetime of the new certificate; the host rests for a tenth of it, a day at most */
+    /**
+     * @param lifetime the new certificate's lifetime. No order is placed for the host for a tenth of this time, up to
+     *     one day
+     */
     void succeeded(String host, Duration lifetime, Instant now) {
         Duration tenth = lifetime.dividedBy(10);
         hosts.put(host, host(host).succeeded(now.plus(tenth.compareTo(LONGEST_REST) < 0 ? tenth : LONGEST_REST), now));
         all = all.recovered();
     }
 
-    /** The authority suggests when to renew the certificate of a host. A request by an operator stays open until there is a new one. */
+    /** Records the CA's suggested renewal window, unless an operator's renewal request is still pending. */
     void suggested(String host, RenewalSchedule.Window window, Instant now) {
         if (host(host).window().filter(RenewalSchedule.Window::isRequested).isEmpty()) {
             hosts.put(host, host(host).suggested(window, now));
         }
     }
 
-    /** An operator wants a certificate now. Only our own pause for this host gets shorter; all limits of the authority stay. */
+    /**
+     * Records an operator's request for a new certificate. This shortens the host's backoff, but all of the CA's limits
+     * still apply.
+     */
     void requested(String host, Instant now) {
         hosts.put(host, host(host).requested(REQUESTED_PAUSE, now));
     }
 
     /**
-     * Adds what the disk or another load balancer has.
+     * Merges entries read from disk or received from a peer.
      *
-     * @return whether anything was new
+     * @return whether the ledger changed
      */
     boolean merge(Part other, Instant now) {
         AllHosts together = all.merged(other.all(), now.plus(LONGEST_PAUSE_FOR_ALL));
@@ -294,7 +326,7 @@ final class OrderLedger {
         return changed;
     }
 
-    /** Forgets old orders, and hosts that have not been wanted for long. */
+    /** Discards old orders, and old records of hosts that no longer need a certificate. */
     void prune(Set<String> wanted, Instant now) {
         forgetOrders(now);
         hosts.entrySet()
@@ -307,8 +339,11 @@ final class OrderLedger {
     }
 
     /**
-     * @param streak failures of any kind so far
-     * @param refusals how many of these the authority counted; only they make the pause towards the authority longer
+     * Returns the delay before retrying a failed order.
+     *
+     * @param streak the number of previous failures of any kind; determines the delay after a local failure
+     * @param refusals the number of previous failures that counted toward the CA's rate limits; determines the delay
+     *     after a rejection by the CA
      */
     private static Duration pause(OrderFailure.Kind kind, int streak, int refusals, double chance) {
         boolean authority = kind == OrderFailure.Kind.AUTHORITY;

@@ -18,39 +18,43 @@ import java.util.Set;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Checks whether the authority will find this cluster under a host name, before it is asked to look. A failed
- * validation counts towards the authority's limits, a check of our own costs nothing. Blocks for some seconds.
- * Thread-safe.
+ * Checks that a host name leads to this cluster before the CA is asked to validate it, because failed validations count
+ * toward the CA's rate limits. May block for several seconds. Thread-safe.
  *
- * <p>All addresses of the host are checked, because an authority may use any of them, and prefers IPv6. An address that
- * no load balancer has is a reason not to order only if some load balancer has a public address of the same family.
- * Otherwise the load balancers are behind address translation (NAT), as in most clouds, and the address may be
- * translated to theirs. Then only the answer of the host decides. It also decides if the host {@linkplain #mayBeProxied may be behind a
- * CDN}.
+ * <p>There are two checks. The DNS check requires every address of the host to belong to a load balancer, because the
+ * CA may use any of them. The HTTP check fetches the challenge as the CA would.
+ *
+ * <p>The HTTP check alone decides in two cases:
+ *
+ * <ul>
+ * <li>The load balancers have no public address of the IP version in question. They are then assumed to be behind NAT,
+ * as in most clouds.
+ * <li>The host {@linkplain #mayBeProxied may be behind a CDN}.
+ * </ul>
  */
 final class PreflightCheck {
     enum Outcome {
         /** A load balancer of this cluster answered. */
         OURS,
-        /** Somebody else answered. */
+        /** A server outside this cluster responded. */
         OTHER,
-        /** Nobody answered. */
+        /** There was no response. */
         NOBODY,
-        /** It was not tried, or the answer says nothing. */
+        /** The check was not performed or was inconclusive. */
         UNKNOWN
     }
 
     /**
-     * What happened when a challenge was fetched through its public address.
+     * The result of fetching a challenge through its public address.
      *
-     * @param detail one line for the operator
+     * @param detail a one-line explanation for the operator
      */
     record Result(Outcome outcome, String detail) {}
 
-    /** For the head of a response. Much longer than a network needs, and shorter than an authority waits. */
+    /** Timeout for the response headers. It is generous for a network round trip but shorter than a CA's timeout. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** The longest content of a challenge has about 640 bytes. */
+    /** Maximum response size. The longest challenge response is about 640 bytes. */
     private static final int MAX_BODY_BYTES = 2_000;
 
     private static final int OK = 200;
@@ -69,7 +73,7 @@ final class PreflightCheck {
         this.client = BoundedHttpClient.remote(timeout, timeout.multipliedBy(2));
     }
 
-    /** All addresses of a host; empty if it has none. */
+    /** Returns all addresses of a host, or an empty collection if it cannot be resolved. */
     static Collection<InetAddress> resolve(String host) {
         try {
             return List.of(InetAddress.getAllByName(host));
@@ -78,7 +82,7 @@ final class PreflightCheck {
         }
     }
 
-    /** Fetches a challenge as the authority would (RFC 8555, 8.3). */
+    /** Fetches a challenge as the CA would (RFC 8555, 8.3). */
     Result fetch(SharedChallenge.Http challenge, int port) throws InterruptedException {
         URI address = URI.create("http://" + challenge.host() + (port == 80 ? "" : ":" + port)
                 + "/.well-known/acme-challenge/" + challenge.token());
@@ -107,18 +111,18 @@ final class PreflightCheck {
             return new Result(Outcome.OURS, "");
         }
         if (status / 100 == REDIRECT) {
-            // The authority follows redirects, and may reach this cluster that way.
+            // Treat a redirect as inconclusive. The CA would follow it and might still reach this cluster.
             return new Result(Outcome.UNKNOWN, "status " + status);
         }
         return new Result(Outcome.OTHER, "status " + status);
     }
 
     /**
-     * Why an order would fail, judged by the addresses of the host.
+     * Checks whether the host's DNS addresses would make an order fail.
      *
      * @param resolved all addresses of the host
-     * @param own addresses of all load balancers
-     * @return empty if it may succeed
+     * @param own the addresses of all load balancers
+     * @return the reason, or empty if the order may succeed
      */
     static Optional<String> objection(String host, Collection<InetAddress> resolved, Set<InetAddress> own) {
         if (resolved.isEmpty()) {
@@ -133,11 +137,11 @@ final class PreflightCheck {
     }
 
     /**
-     * Why an order would fail, judged by the answer of the host.
+     * Checks whether the result of fetching the challenge indicates that an order would fail.
      *
      * @param resolved all addresses of the host
-     * @param own addresses of all load balancers
-     * @return empty if it may succeed
+     * @param own the addresses of all load balancers
+     * @return the reason, or empty if the order may succeed
      */
     static Optional<String> objection(
             String host, Result result, Collection<InetAddress> resolved, Set<InetAddress> own) {
@@ -146,7 +150,8 @@ final class PreflightCheck {
             case OTHER ->
                 Optional.of("another server answers at http://" + host + ": " + result.detail()
                         + "; set acme.check to false if the CA can still reach this cluster");
-            // With address translation, the own public address often cannot be reached from within.
+            // Nobody answered. Block the order only if the host resolves directly to the load balancers. Otherwise they
+            // may be behind NAT, where a machine often cannot reach its own public address although the CA can.
             case NOBODY ->
                 own.containsAll(resolved)
                         ? Optional.of("http://" + host + " cannot be reached: " + result.detail()
@@ -156,10 +161,12 @@ final class PreflightCheck {
     }
 
     /**
-     * Whether all addresses of a host are those of others, as behind a CDN. If only some are, one answer says nothing about the others.
+     * Returns whether the host may be behind a CDN or proxy, judging by its DNS addresses. If even one of them belongs
+     * to a load balancer, the result is false.
      */
     static boolean mayBeProxied(Collection<InetAddress> resolved, Set<InetAddress> own) {
-        // A fetch goes to the first address.
+        // Require the first address to be clearly outside the cluster. The caller goes on to test the proxy with an
+        // HTTP request, and that request goes to the first address.
         return resolved.stream().noneMatch(own::contains)
                 && resolved.stream().limit(1).anyMatch(first -> isForeign(first, own));
     }

@@ -15,7 +15,9 @@ record ProviderSolver(ChallengeDns dns) implements DnsSolver {
     public Proof prepare(String name, String value, Predicate<String> permitted) throws IOException {
         TxtRecord record = dns.locate(name, value, permitted);
         return new Proof() {
-            /** The provider may have the record all the same, if only its response was lost. */
+            /**
+             * Whether adding the record failed. The record may still exist if only the provider's response was lost.
+             */
             private boolean refused;
 
             @Override
@@ -31,7 +33,7 @@ record ProviderSolver(ChallengeDns dns) implements DnsSolver {
                 try {
                     dns.remove(record);
                 } catch (IOException e) {
-                    // After a refusal, the failure of the order names the same cause.
+                    // Skip the warning if adding the record failed too, because that error has already been reported.
                     if (!refused) {
                         LOG.warn(
                                 "the TXT record {} cannot be removed; remove it at your provider: {}",

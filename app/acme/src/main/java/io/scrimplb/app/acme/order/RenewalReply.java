@@ -1,16 +1,16 @@
 package io.scrimplb.app.acme.order;
 
 /**
- * The answer to an operator who wants a new certificate now.
+ * The response to an operator's renewal request.
  *
- * @param message one sentence for people
+ * @param message a one-sentence explanation for the operator
  */
 public record RenewalReply(Outcome outcome, String message) {
-    /** What becomes of the request. */
+    /** The result of a renewal request. */
     public enum Outcome {
-        /** The certificate is ordered as soon as the limits of the authority allow it. */
+        /** The certificate will be ordered as soon as the CA's rate limits allow. */
         ACCEPTED,
-        /** The present certificate is too new. */
+        /** The current certificate is too new to be renewed. */
         REFUSED,
         /** There are no automatic certificates for this name. */
         UNKNOWN

@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Decides when a certificate is due. Stateless. */
+/** Decides when a certificate is due for renewal. Stateless. */
 final class RenewalSchedule {
     /**
-     * The time in which the authority suggests to renew a certificate (RFC 9773, 4.2).
+     * The renewal window that the CA suggests (RFC 9773, 4.2).
      *
      * @param end not before {@code start}
      */
@@ -26,12 +26,15 @@ final class RenewalSchedule {
             }
         }
 
-        /** An operator wants a certificate now. */
+        /** Returns the zero-length window that represents an operator's request for immediate renewal. */
         static Window requested(Instant now) {
             return new Window(now, now);
         }
 
-        /** Windows of authorities have a length, so that not all renew at the same time. */
+        /**
+         * Returns whether an operator requested this renewal. Such a request is stored as a window of zero length,
+         * which a CA never suggests.
+         */
         boolean isRequested() {
             return start.equals(end);
         }
@@ -40,22 +43,23 @@ final class RenewalSchedule {
     private static final double TWO_THIRDS = 2 / 3.0;
 
     /**
-     * Renewals spread over this part of the lifetime, so that certificates of the same hour are not renewed together.
+     * The fraction of the lifetime over which renewals are spread, so that certificates issued together are not renewed
+     * together.
      */
     private static final double SPREAD = 1 / 30.0;
 
-    /** This last part of the lifetime is left for further attempts, whatever the authority suggests. */
+    /** The final fraction of the lifetime that is reserved for retries, regardless of the CA's suggestion. */
     private static final double RESERVE = 1 / 6.0;
 
     private RenewalSchedule() {}
 
     /**
-     * The hosts to order for now, the most urgent first. Renewals come before new hosts, the longest overdue first, so
-     * that a host that is served stays served however many new ones there are.
+     * Returns the hosts that are due for an order, most urgent first. Renewals come before new hosts, starting with the
+     * most overdue, so that many new hosts cannot cause an existing certificate to expire.
      *
-     * @param wanted hosts that need a certificate
-     * @param renewals renewal time of each host that has a certificate
-     * @param running hosts with an order under way here
+     * @param wanted the hosts that need a certificate
+     * @param renewals the renewal time of each host that has a certificate
+     * @param running the hosts with an order in progress on this load balancer
      */
     static List<String> due(
             Collection<String> wanted,
@@ -73,10 +77,10 @@ final class RenewalSchedule {
     }
 
     /**
-     * When to renew a certificate: within the window that the authority suggests, or shortly after two thirds of its
-     * lifetime.
+     * Returns when to renew a certificate, which is within the CA's suggested window or else shortly after two thirds
+     * of its lifetime.
      *
-     * @param chance 0 to below 1, always the same for the same certificate
+     * @param chance a number in [0, 1) that is constant for a given certificate
      */
     static Instant renewalTime(Instant notBefore, Instant notAfter, Optional<Window> suggested, double chance) {
         Duration lifetime = Duration.between(notBefore, notAfter);

@@ -18,13 +18,14 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Encrypts a text so that only one load balancer can read it. ECDH with a fresh key and the reader's key (SP 800-56A,
- * 6.2.2.2) gives a shared secret, one step of SHA-256 (SP 800-56C, 4.1) makes the key from it, and AES-256 in GCM
- * encrypts.
+ * Encrypts text, such as a certificate's private key, so that only one load balancer can read it. Members that relay
+ * the message cannot. Thread-safe.
  *
- * <p>Each process makes a new key pair, and sends the public key over the connection on which it proved its role. So
- * other members cannot read private keys that pass through them. In a cluster without a secret this holds as long as no
- * member pretends to be a load balancer. Thread-safe.
+ * <p>ECDH between an ephemeral key and the recipient's key (SP 800-56A, 6.2.2.2) yields a shared secret. Single-step
+ * SHA-256 (SP 800-56C, 4.1) derives an AES-256-GCM key from it.
+ *
+ * <p>Each process generates its own key pair, and sends the public key over a connection on which it has proved that it
+ * is a load balancer. A cluster without a secret has no such proof, so a member could pose as a load balancer there.
  */
 final class SealedBox {
     private static final int TAG_BITS = 128;
@@ -33,12 +34,12 @@ final class SealedBox {
 
     private final KeyPair pair = P256.generate();
 
-    /** The public key of this reader: base64 of its SubjectPublicKeyInfo. */
+    /** Returns this recipient's public key as a Base64-encoded SubjectPublicKeyInfo. */
     String publicKey() {
         return Base64.getEncoder().encodeToString(pair.getPublic().getEncoded());
     }
 
-    /** @throws GeneralSecurityException if the text is no public key of the curve P-256 */
+    /** @throws GeneralSecurityException if the text is not a P-256 public key */
     static PublicKey publicKey(String text) throws GeneralSecurityException {
         try {
             PublicKey key = KeyFactory.getInstance("EC")
@@ -52,7 +53,10 @@ final class SealedBox {
         throw new GeneralSecurityException("it is not a P-256 public key");
     }
 
-    /** @param context says what the text is, such as the host of a certificate; {@link #open} needs the same one */
+    /**
+     * @param context associated data that identifies the text, such as a certificate's host. The same value must be
+     *     passed to {@link #open}
+     */
     static String seal(PublicKey reader, String context, String text) {
         try {
             KeyPair fresh = P256.generate();

@@ -8,22 +8,24 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.regex.Pattern;
 
-/** A challenge of the authority that all load balancers answer. Immutable. */
+/** An ACME challenge that all load balancers serve. Immutable. */
 sealed interface SharedChallenge {
-    /** The host that it proves. */
+    /** Returns the host being validated. */
     String host();
 
-    /** The form in which the proxy answers it. For TLS-ALPN-01 each call makes a new certificate. */
+    /**
+     * Converts the challenge to the form that the proxy serves. For TLS-ALPN-01, each call generates a new certificate.
+     */
     ChallengeSpec spec(Instant now);
 
     /**
-     * HTTP-01 (RFC 8555, 8.3).
+     * An HTTP-01 challenge (RFC 8555, 8.3).
      *
-     * @param token the last part of the path that the authority asks for
-     * @param content the expected answer
+     * @param token the last segment of the path that the CA requests
+     * @param content the expected response body
      */
     record Http(String host, String token, String content) implements SharedChallenge {
-        /** Base64url of at least 128 bits. */
+        /** Matches a token, which the CA generates as at least 128 bits in base64url. */
         static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9_-]{1,512}");
 
         private static final Pattern CONTENT = Pattern.compile("[A-Za-z0-9_-]{1,512}\\.[A-Za-z0-9_-]{1,128}");
@@ -41,16 +43,20 @@ sealed interface SharedChallenge {
     }
 
     /**
-     * TLS-ALPN-01 (RFC 8737, 3). Each load balancer makes its own certificate for it, so no key has to be sent.
+     * A TLS-ALPN-01 challenge (RFC 8737, 3), which is answered with a special certificate. Each load balancer generates
+     * that certificate itself, so no private key has to be shared.
      *
-     * @param digest SHA-256 of the key authorization, in base64; a critical extension of the certificate contains it
+     * @param digest SHA-256 of the key authorization, in base64; it goes into a critical extension of the certificate
      */
     record Alpn(String host, String digest) implements SharedChallenge {
         static final int DIGEST_BYTES = 32;
 
         private static final String ACME_IDENTIFIER = "1.3.6.1.5.5.7.1.31";
 
-        /** Before and after now. Longer than any validation takes, since clocks differ. */
+        /**
+         * How far the certificate's validity extends into the past and the future. It is generous to allow for clock
+         * skew.
+         */
         private static final Duration VALID = Duration.ofDays(7);
 
         public Alpn {

@@ -16,16 +16,17 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Which hosts need a certificate from the authority, and why others get none. An order that the authority would refuse
- * is not made, because the authority limits failures.
+ * The hosts that need an ACME certificate, and the reasons why other hosts cannot get one. Orders that the CA would
+ * reject are never placed, because the CA limits the rate of failures.
  *
- * @param hosts hosts that need one certificate each
- * @param refused hosts that cannot get one, with the reason; at most {@link #MAX_HOSTS}
+ * @param hosts the hosts that each need a certificate
+ * @param refused the ineligible hosts, each with the reason; at most {@link #MAX_HOSTS}
  */
 record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> refused) {
     /**
-     * Most hosts with certificates. The limit keeps the message small in which load balancers name all their
-     * certificates, and an authority such as Let's Encrypt signs only 300 new ones in three hours.
+     * Maximum number of hosts with ACME certificates. This bounds the amount of certificate data that load balancers
+     * exchange. A higher limit would be of little use, because Let's Encrypt issues only 300 new certificates in three
+     * hours.
      */
     static final int MAX_HOSTS = 2_000;
 
@@ -36,7 +37,10 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
     /** Longest host name (RFC 1035, 2.3.4). */
     private static final int MAX_CHARACTERS = 253;
 
-    /** The authority looks up {@code _acme-challenge.HOST} (RFC 8555, 8.4), which has to fit too. */
+    /**
+     * The CA looks up {@code _acme-challenge.HOST} (RFC 8555, 8.4), so this prefix must also fit within the length
+     * limit.
+     */
     private static final int CHALLENGE_LABEL_CHARACTERS = "_acme-challenge.".length();
 
     /** Two or more labels of letters, digits and inner hyphens (RFC 5890, 2.3.1). */
@@ -45,11 +49,12 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
 
     private static final Pattern ALL_DIGITS = Pattern.compile("[0-9]+");
 
-    /** Top-level names that no authority signs for (RFC 6761, 6762, 7686 and 3172). */
+    /** Top-level domains for which no CA issues certificates (RFC 6761, 6762, 7686 and 3172). */
     private static final Set<String> NEVER = Set.of("localhost", "local", "invalid", "onion", "arpa");
 
     /**
-     * Top-level names of private networks (RFC 6761, ICANN, and common use). Only a private authority signs for them.
+     * Top-level domains of private networks (RFC 6761, ICANN and common use). Only a private CA issues certificates for
+     * them.
      */
     private static final Set<String> PRIVATE =
             Set.of("test", "example", "internal", "lan", "home", "corp", "intranet", "private");
@@ -57,11 +62,11 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
     /**
      * Selects the hosts that need a certificate.
      *
-     * @param held hosts that applications hold at TLS listeners, in lower case; no other host is ever ordered for
-     * @param files names in the operator's certificate files that are valid now
-     * @param valid hosts with an ordered certificate that is valid now
-     * @param dns whether DNS-01 can be used, which wildcards need
-     * @param privateAuthority whether the authority is the operator's own
+     * @param held the lower-case hosts that applications serve on TLS listeners; no other host ever gets a certificate
+     * @param files the names in the operator's currently valid certificate files
+     * @param valid the hosts that have a currently valid ACME certificate
+     * @param dns whether DNS-01 is available, which wildcards require
+     * @param privateAuthority whether the operator runs a private CA
      */
     static WantedCertificates of(
             Set<String> held, Collection<String> files, Set<String> valid, boolean dns, boolean privateAuthority) {
@@ -69,12 +74,13 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
         SortedSet<String> hosts = new TreeSet<>();
         SortedMap<String, Problem> refused = new TreeMap<>();
         List<String> order = new ArrayList<>(held);
-        // If there are too many hosts, those that have a certificate keep it.
+        // If there are too many hosts, prefer the hosts that already have a certificate.
         order.sort(
                 Comparator.comparing((String host) -> !valid.contains(host)).thenComparing(Comparator.naturalOrder()));
         for (String host : order) {
             String wildcard = CertificateNames.wildcard(host);
-            // A wildcard certificate only counts once it exists: the order for it may take long or fail.
+            // Skip a host that a certificate file or an issued wildcard certificate covers. A wildcard certificate that
+            // has only been ordered does not count, because the order may be slow or fail.
             boolean covered = CertificateNames.covers(inFiles, host)
                     || (held.contains(wildcard)
                             && valid.contains(wildcard)
@@ -93,11 +99,11 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
     }
 
     /**
-     * Why no authority would sign for a host; empty if one may.
+     * Returns the reason why the CA would not issue a certificate for a host, or empty if it might.
      *
-     * @param host in lower case; {@code *.example.com} for a wildcard
-     * @param dns whether DNS-01 can be used, which wildcards need (RFC 8555, 8.4)
-     * @param privateAuthority whether the authority is the operator's own
+     * @param host the lower-case name, such as {@code *.example.com} for a wildcard
+     * @param dns whether DNS-01 is available, which wildcards require (RFC 8555, 8.4)
+     * @param privateAuthority whether the operator runs a private CA
      */
     static Optional<Problem> refusal(String host, boolean dns, boolean privateAuthority) {
         boolean wildcard = host.startsWith(WILDCARD);
@@ -119,12 +125,12 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
         return Optional.empty();
     }
 
-    /** Whether some authority signs for this host name or wildcard. */
+    /** Returns whether any CA could issue a certificate for this host name or wildcard. */
     static boolean isIssuable(String host) {
         return refusal(host, true, true).isEmpty();
     }
 
-    /** Whether some authority signs for this host name; false for wildcards. */
+    /** Returns whether any CA could issue a certificate for this host name. Returns false for wildcards. */
     static boolean isIssuableName(String host) {
         return refusal(host, false, true).isEmpty();
     }

@@ -39,20 +39,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Announces the applications of this process and how they are doing, and drains them when a backend stops. Thread-safe. */
+/** Announces the applications of this process and their health, and drains them when a backend stops. Thread-safe. */
 public final class Announcer implements Feature, MembershipEvents {
     private static final Logger log = LoggerFactory.getLogger(Announcer.class);
     private static final long PROBE_SECONDS = 2;
 
-    /** The load balancers that get the announcement. No method may block. */
+    /** Delivers announcements to the load balancers. Implementations must not block. */
     public interface Audience {
-        /** Empty before the start. */
+        /** Returns the cluster membership, or empty before startup. */
         Optional<Membership> membership();
 
-        /** @param located the same for a load balancer on this machine: an application that listens at another address than the usual one names it */
+        /**
+         * Sends an announcement to the load balancers.
+         *
+         * @param located the variant to send to a load balancer on this machine. If an application does not listen on
+         *     its default address, this variant includes the actual address
+         */
         void announce(Announcement announcement, Announcement located);
 
-        /** Whether a connection is that of a proxy in this process. */
+        /** Returns whether a proxy in this process opened the given connection. */
         default boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
             return false;
         }
@@ -70,7 +75,7 @@ public final class Announcer implements Feature, MembershipEvents {
     private final Worker hostLoad = Worker.named("host-load");
     private final ApplicationProbe probe;
 
-    /** The applications that listen at another address than the usual one, by identity. */
+    /** Addresses of the applications that do not listen on their default address, keyed by application identity. */
     private Map<String, InetAddress> unusual = Map.of();
 
     /** The file or container that defines each application, by name. */
@@ -110,7 +115,7 @@ public final class Announcer implements Feature, MembershipEvents {
         }
     }
 
-    /** A definition that has only moved to another file is announced too. */
+    /** Sends a new announcement if the applications have changed or a definition has moved to another file. */
     private synchronized void sourceChanged(boolean applicationsChanged) {
         Map<String, String> before = definedIn;
         definedIn = new HashMap<>();
@@ -123,24 +128,24 @@ public final class Announcer implements Feature, MembershipEvents {
         }
     }
 
-    /** What is announced now. */
+    /** Returns the current announcement. */
     public Announcement announcement() {
         return offered.current();
     }
 
-    /** Where an application of this process is defined; empty if there is none. */
+    /** Returns where an application is defined, or empty if this process has no such application. */
     public Optional<ValueOrigin> origin(String application) {
         return source(application).flatMap(source -> source.origin(application));
     }
 
-    /** Where each source defines an application, including the sources whose definition is not in force. */
+    /** Returns the locations of all definitions of an application, including overridden definitions. */
     List<ValueOrigin> origins(String application) {
         return sources.stream()
                 .flatMap(source -> source.origin(application).stream())
                 .toList();
     }
 
-    /** The endpoints of each application as its source defines them, by name. */
+    /** Returns the endpoint definitions provided by the sources, keyed by application name. */
     public Map<String, List<ApplicationDefinition>> defined() {
         return offered.defined();
     }
@@ -161,7 +166,7 @@ public final class Announcer implements Feature, MembershipEvents {
         return false;
     }
 
-    /** What the sources say about an application. */
+    /** Returns the problems that the sources report for an application. */
     List<String> problems(String application) {
         return offered.problems().stream()
                 .filter(problem -> problem.argument(Problem.APPLICATION).equals(application))
@@ -169,7 +174,7 @@ public final class Announcer implements Feature, MembershipEvents {
                 .toList();
     }
 
-    /** One line for each port of an application at which nothing answers. Blocks for a moment. */
+    /** Returns a message for each port of the application on which nothing is listening. Blocks briefly. */
     List<String> silent(String application) {
         return awaitProbe().stream()
                 .filter(one -> one.name().equals(application))
@@ -177,7 +182,10 @@ public final class Announcer implements Feature, MembershipEvents {
                 .toList();
     }
 
-    /** Waits until it is known where the applications listen, but not for an address that is silent. Returns those that did not answer. */
+    /**
+     * Waits for the probe to find the applications' addresses, and returns the applications that did not respond. The
+     * wait is limited, so an unresponsive address cannot hold up the caller.
+     */
     public Set<Application> awaitProbe() {
         return announcement().applications().isEmpty()
                 ? Set.of()
@@ -187,17 +195,20 @@ public final class Announcer implements Feature, MembershipEvents {
                         .join();
     }
 
-    /** @param listener runs after each announcement; must not block */
+    /** @param listener called after each announcement; must not block */
     synchronized void onAnnounced(Runnable listener) {
         announced = listener;
     }
 
-    /** Takes applications out of service, and puts them back. */
+    /** Returns a handle for draining applications and returning them to service. */
     public DrainControl drains() {
         return new DrainControl(conditions, drains);
     }
 
-    /** Runs a short task once a second, on the thread that measures the load, until this process leaves. */
+    /**
+     * Runs a short task once a second until this process leaves the cluster. The task runs on the thread that measures
+     * the machine's load.
+     */
     public void everySecond(Runnable task) {
         hostLoad.every(Duration.ofSeconds(1), task);
     }
@@ -210,7 +221,7 @@ public final class Announcer implements Feature, MembershipEvents {
         return checks;
     }
 
-    /** Whether a connection is that of a health check of this process. */
+    /** Returns whether a health check in this process opened the given connection. */
     boolean isCheck(InetSocketAddress from, InetSocketAddress to) {
         return checks.hasDialled(from, to);
     }
@@ -221,7 +232,9 @@ public final class Announcer implements Feature, MembershipEvents {
         announce();
     }
 
-    /** Reads the announcement under the lock, so that an older one cannot follow a newer one. */
+    /**
+     * Publishes the current announcement. It is read under the lock, so that announcements cannot be sent out of order.
+     */
     synchronized void announce() {
         if (!started || leaving) {
             return;
@@ -235,7 +248,7 @@ public final class Announcer implements Feature, MembershipEvents {
         publish(next);
         announced.run();
         if (!measuring && names.isEmpty()) {
-            // A process that has never had an application needs no thread for them.
+            // Do not start the probe and load threads until this process has its first application.
             return;
         }
         conditions.announced(
@@ -264,7 +277,7 @@ public final class Announcer implements Feature, MembershipEvents {
         listenAt(places);
     }
 
-    /** Takes where some endpoints listen. What is known of the others stays. */
+    /** Records the addresses on which the given endpoints listen. Other endpoints keep their recorded addresses. */
     synchronized void listenAt(Map<Application, InetSocketAddress> places) {
         Map<String, InetAddress> next = new HashMap<>(unusual);
         next.keySet()
@@ -308,10 +321,10 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /**
-     * This host has another address. The member keeps its place in the cluster, because it connects to the load
-     * balancers by itself. Only its applications get a new address.
+     * Announces the applications again after the address of this host has changed. Cluster membership is not affected,
+     * because this member opens the connections to the load balancers.
      *
-     * @param address null for the one that the load balancers see
+     * @param address the new address, or null to use the address that the load balancers observe
      */
     public void moved(@Nullable String address) {
         offered.move(address);
@@ -329,8 +342,11 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /**
-     * Makes the load balancers use other endpoints, and waits until nothing is in flight to the applications, which may be stopped
-     * next. If there are no other endpoints, the load balancers still send requests to them for the time of a restart.
+     * Tells the load balancers to send new requests to other endpoints, and waits up to {@code limit} for the requests
+     * in flight to finish.
+     *
+     * <p>An application that runs only on this machine keeps receiving requests for a while, in case this process is
+     * just restarting.
      */
     public void drain(Duration limit) {
         log.info("shutting down; waiting up to {} s for requests in flight to finish", limit.toSeconds());
@@ -352,7 +368,7 @@ public final class Announcer implements Feature, MembershipEvents {
         publish(offered.goodbye());
     }
 
-    /** Whether the load balancers have reported nothing in flight. */
+    /** Returns whether the load balancers have reported that no requests are in flight. */
     public boolean isDrained() {
         return drains.status().inFlight().isEmpty();
     }

@@ -44,17 +44,27 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out {@code scrimp add}, {@code edit} and {@code remove} by changing application files. Only a load balancer knows the other applications, so one is asked before an
- * application is announced, and again until it serves it. Thread-safe; the methods block for some seconds.
+ * Implements {@code scrimp add}, {@code edit} and {@code remove} by modifying application files. Thread-safe; methods
+ * may block for several seconds.
+ *
+ * <p>A change may conflict with applications on other machines, which only the load balancers know. This class
+ * therefore has a load balancer check each change first. It then announces the change and polls until the application
+ * is served.
  */
 public final class ApplicationChanges implements MembershipEvents {
-    /** For each of the two questions. A backend that has just started needs some of it to join. */
+    /**
+     * How long to wait for a load balancer to check a proposed change, and how long to wait afterwards until the
+     * changed application is served. The timeout is long enough for a newly started backend to join the cluster first.
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    /** A load balancer reads four messages a second from a backend, and a few more at once. */
+    /**
+     * Delay before an inquiry to a load balancer is repeated. The delay grows to stay within the load balancer's rate
+     * limit, which is four messages per second from each backend, plus a small burst.
+     */
     private static final Backoff ASK_AGAIN = Backoff.ofMillis(50, 1_000);
 
-    /** A change that was not made. The message says why, for people. */
+    /** Thrown when a change is rejected. The message explains the reason to the user. */
     public static final class RefusedException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -64,23 +74,25 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * What {@link #remove} would do.
+     * A preview of what {@link #remove} would do. Not every removal edits a file: it may only unblock URL paths that
+     * have been blocked since a protected application disappeared.
      *
-     * @param letsIn as {@link Placement#letsIn}
-     * @param change takes the application out of its file; empty if only its closed paths are reopened
+     * @param letsIn see {@link Placement#letsIn}
+     * @param change the edit that removes the application from its file; empty if no file changes
      */
     public record Removal(Effects effects, boolean letsIn, Optional<Change> change) {}
 
     /**
-     * A change of one application file that has not been saved yet.
+     * An unsaved change to an application file.
      *
-     * @param name the application that the person has named. The file may define others too
-     * @param before has no text if the application is new
-     * @param after is at another path if the application moves to the private directory
-     * @param setsTarget whether the person has named a target. It overrides an earlier deploy, even if the file does not change
+     * @param name the application that the user named; the file may also define other applications
+     * @param before the current file, whose text is empty if the application is new
+     * @param after the new file, which has a different path if the application moves to the private directory
+     * @param setsTarget whether the user specified a target, which overrides an earlier deploy even if the file does
+     *     not change
      */
     public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
-        /** The first endpoint of each application that is new or different. */
+        /** Returns the first endpoint of each new or modified application. */
         List<ApplicationDefinition> changed() {
             return after.applications().stream()
                     .map(ApplicationDefinition::name)
@@ -90,7 +102,7 @@ public final class ApplicationChanges implements MembershipEvents {
                     .toList();
         }
 
-        /** The directories and sockets that an application gets by this change, including those whose options change. */
+        /** Returns the directory and socket targets that this change adds or whose options it modifies. */
         List<LocalTarget> newLocalTargets() {
             return after.applications().stream()
                     .filter(one -> before.endpoints(one.name()).stream()
@@ -99,7 +111,7 @@ public final class ApplicationChanges implements MembershipEvents {
                     .toList();
         }
 
-        /** Whether an application gets a directory, a socket or a systemd unit that it did not have. */
+        /** Returns whether this change gives an application a new directory, socket or systemd unit. */
         public boolean namesPathOrUnit() {
             return !newLocalTargets().isEmpty()
                     || after.applications().stream()
@@ -112,7 +124,7 @@ public final class ApplicationChanges implements MembershipEvents {
             return application.sleep().flatMap(SleepConfig::unit);
         }
 
-        /** The former target and routes of the application, if they change. */
+        /** Returns the application's previous target and routes, or empty if they are unchanged. */
         public Optional<String> replaces() {
             Optional<ApplicationFlag> next =
                     after.endpoints(name).stream().findFirst().map(ApplicationFlag::of);
@@ -125,9 +137,9 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * An application of this process.
+     * An application defined in this process.
      *
-     * @param editable whether it is in an application file, which {@link #file} returns
+     * @param editable whether it is defined in an application file, which {@link #file} returns
      */
     public record Defined(List<ApplicationDefinition> endpoints, ValueOrigin origin, boolean editable) {}
 
@@ -170,7 +182,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns the file that defines an application, even if it has a mistake at the moment; empty if this process has no such application.
+     * Returns the file that defines an application, even if the file is currently invalid. Returns empty if this
+     * process has no such application.
      *
      * @throws RefusedException if the application is not defined in an application file
      */
@@ -183,10 +196,12 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * As {@link #file}, for somebody who is to read or replace the whole text.
+     * Like {@link #file}, but for a caller that will read or replace the entire text.
      *
-     * @param atSocket whether the caller is at the Unix socket. Others get no invalid file, because it may not be an application file at
-     *     all, and may contain secrets
+     * <p>A file that cannot be parsed might be an unrelated file that contains secrets. It is returned only to callers
+     * on the Unix socket.
+     *
+     * @param atSocket whether the caller is connected through the Unix socket
      */
     public Optional<ApplicationFile> fileToEdit(String name, boolean atSocket) throws RefusedException {
         Optional<ApplicationFile> found = file(name);
@@ -213,10 +228,10 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Prepares a new application, or a change of the parts of an existing one that are given.
+     * Prepares a change that creates an application or updates the specified parts of an existing application.
      *
-     * @param settings as for {@link ApplicationFile#with}
-     * @throws IllegalArgumentException if the result is invalid, with one line for each mistake
+     * @param settings see {@link ApplicationFile#with}
+     * @throws IllegalArgumentException if the result is invalid; the message has one line per error
      */
     public Change plan(ApplicationFlag flag, ObjectNode settings) throws RefusedException {
         String name = ApplicationVersion.nameIn(flag.name());
@@ -229,8 +244,9 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             ApplicationFile before = valid(present.get(), name);
             ApplicationFile after = before.with(flag, settings);
-            // The private directory has no allowed-dirs, so it must not get a path that the author of the file has
-            // chosen.
+            // Application files in the private directory may serve any local path, regardless of allowed-dirs. Do not
+            // move the file there if this edit keeps an existing directory or socket path, or that path would escape
+            // the check.
             boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
             return checked(new Change(
                     name, before, mayMove ? files.directories().privateIfNecessary(after, name) : after, setsTarget));
@@ -241,7 +257,7 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    /** Whether a directory or socket of an endpoint stays in its file when a flag is applied to it. */
+    /** Returns whether the endpoint's directory or socket path remains in its file after {@code flag} is applied. */
     private static boolean keepsPath(ApplicationDefinition endpoint, ApplicationFlag flag) {
         return endpoint.local()
                 .filter(target -> flag.target().isEmpty()
@@ -251,9 +267,9 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Prepares a new text for the file of an application.
+     * Prepares a change that replaces the text of an application's file.
      *
-     * @throws IllegalArgumentException if the text is invalid, with one line for each mistake
+     * @throws IllegalArgumentException if the text is invalid; the message has one line per error
      */
     public Change plan(String name, ApplicationFile before, String text) {
         return checked(new Change(name, before, before.withText(text), false));
@@ -290,7 +306,7 @@ public final class ApplicationChanges implements MembershipEvents {
         return change;
     }
 
-    /** Checks whether {@link #apply} may make a change, and tells what that would do. */
+    /** Checks that a change is allowed, and returns the effects that {@link #apply} would have. */
     public synchronized Effects effectsOf(Change change) throws RefusedException {
         if (change.setsTarget() && deploys.deploying().contains(change.name())) {
             throw new RefusedException("a deploy of " + change.name() + " is running; wait until it has finished");
@@ -314,7 +330,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Saves a change, and waits until a load balancer serves it. If none does, restores the former file. Call {@link #effectsOf} first.
+     * Saves a change and waits until a load balancer serves the application. Restores the previous file if that fails.
+     * Call {@link #effectsOf} first.
      *
      * @return where the named application is served
      */
@@ -333,7 +350,8 @@ public final class ApplicationChanges implements MembershipEvents {
                 }
             }
             Placement served = ask(Inquiry.Question.SERVING, named);
-            // This comes last, because restoring the file would not bring the deploy back.
+            // If the user gave a target, let it replace the one set by an earlier deploy. This step cannot be rolled
+            // back, so it comes last.
             List<String> ofDeploy = change.setsTarget()
                     ? deploys.returnToDefinition(named.name()).join()
                     : List.of();
@@ -347,7 +365,10 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    /** If the paths differ, writes the new file first, so that the application is never missing. */
+    /**
+     * Replaces an application file. If the path changes, the new file is written before the old file is deleted, so
+     * that the application is always defined.
+     */
     private void replace(ApplicationFile old, ApplicationFile next, String name) throws RefusedException {
         save(next, name);
         if (!old.path().equals(next.path())) {
@@ -386,7 +407,10 @@ public final class ApplicationChanges implements MembershipEvents {
         return exposure(path);
     }
 
-    /** Why a directory or socket must not be served: the state directory has the secret, the keys and the socket for commands. */
+    /**
+     * Returns an error message if serving {@code path} would expose the state directory, which contains the secret, the
+     * keys and the command socket.
+     */
     public Optional<String> exposure(Path path) {
         return state.filter(own -> AllowedDirs.of(List.of(own)).contains(path)
                         || AllowedDirs.of(List.of(path)).contains(own))
@@ -400,7 +424,7 @@ public final class ApplicationChanges implements MembershipEvents {
         return new Placement(served.number(), served.state(), served.urls(), notes);
     }
 
-    /** The question whether it is served is repeated until it is. */
+    /** Sends an inquiry to a load balancer. A {@code SERVING} inquiry is repeated until the application is served. */
     private Placement ask(Inquiry.Question question, ApplicationDefinition definition) throws RefusedException {
         return ask(question, inquired(definition));
     }
@@ -412,8 +436,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     private static Application inquired(ApplicationDefinition definition) {
-        // The load balancer looks only at the routes, and at a port that may be its own. A directory has no port yet,
-        // and a host name no address.
+        // Give the application a dummy address for this inquiry, because the real one may not be known yet (a directory
+        // has no port, and a host name is unresolved). The load balancer checks only for route and port conflicts.
         Application wanted = definition.application();
         return wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
                 ? wanted
@@ -431,7 +455,7 @@ public final class ApplicationChanges implements MembershipEvents {
         return answer;
     }
 
-    /** Repeats a question until an answer is final. */
+    /** Repeats an inquiry until a response satisfies {@code isFinal} or the timeout expires. */
     private Placement ask(Inquiry.Question question, Application application, Predicate<Placement> isFinal)
             throws RefusedException {
         long number = ++lastNumber;
@@ -460,7 +484,10 @@ public final class ApplicationChanges implements MembershipEvents {
                         : "no load balancer is responding; run 'scrimp doctor' to find the cause");
     }
 
-    /** A load balancer asks itself. A backend asks one after the other. */
+    /**
+     * Sends one inquiry. A load balancer sends it to itself, while a backend tries a different load balancer in each
+     * round.
+     */
     private void inquire(Inquiry inquiry, int round) {
         cluster.get().ifPresent(joined -> {
             ClusterView view = joined.view();
@@ -484,7 +511,10 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    /** What {@link #remove} would do; empty if this process has no application of that name, and no path is closed for it. */
+    /**
+     * Returns a preview of {@link #remove}. Returns empty if there is neither an application of this name to delete,
+     * nor a URL path of it to unblock at the load balancers.
+     */
     public synchronized Optional<Removal> previewRemoval(String name) throws RefusedException {
         Optional<ApplicationFile> home = files.directories().find(name);
         Optional<ApplicationDefinition> definition =
@@ -493,7 +523,9 @@ public final class ApplicationChanges implements MembershipEvents {
             if (canAskAbout(name)) {
                 Placement answer =
                         ask(Inquiry.Question.REMOVING, Application.named(name).closed(0));
-                // The status recommends this command for endpoints that were left out. Their file has to stay then.
+                // Leave the files alone if the removal affects only the load balancers. For example, the status output
+                // tells users to run 'scrimp remove' to admit endpoints that the load balancers have excluded. Those
+                // users want to keep the application.
                 if (!answer.takesAway().isEmpty() && (definition.isEmpty() || answer.letsIn())) {
                     return Optional.of(new Removal(effects(answer), answer.letsIn(), Optional.empty()));
                 }
@@ -529,7 +561,7 @@ public final class ApplicationChanges implements MembershipEvents {
                     + ", and may lose the protection configured in " + file.path();
             return new Effects(List.of(warning), List.of(), true);
         }
-        // An application can be removed also while no load balancer answers.
+        // Fall back to this generic description if no load balancer responds, so that removal still works.
         Effects unknown = new Effects(List.of(name + " is no longer served from this machine"), List.of(), false);
         try {
             if (!canAskAbout(name)) {
@@ -537,7 +569,9 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             Effects effects = effects(ask(Inquiry.Question.REMOVING, definition));
             if (!isServed(definition)) {
-                // The person may have followed the advice for letting it in, but too early.
+                // Ask for confirmation before deleting a definition that is not being served. The user may only have
+                // wanted the load balancers to accept it, because the status output recommends 'scrimp remove' for that
+                // too.
                 String warning = name + " has a definition in " + file.path()
                         + " that is not currently in effect, and that definition would be deleted";
                 return new Effects(List.of(warning), List.of(), true).and(effects);
@@ -548,7 +582,10 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    /** Names a further place that defines an application, and that serves it once a file no longer does. */
+    /**
+     * Returns where else the application is defined. That other definition would take effect if the application were
+     * removed from {@code file}.
+     */
     private Optional<String> otherDefinition(String name, ApplicationFile file) {
         ValueOrigin own = new ValueOrigin.InFile(file.path().toString(), 0, 0);
         int endpoints = announcer.defined().getOrDefault(name, List.of()).size();
@@ -560,7 +597,10 @@ public final class ApplicationChanges implements MembershipEvents {
                         .filter(unused -> endpoints > file.endpoints(name).size()));
     }
 
-    /** Whether there is a load balancer to ask. Only a load balancer itself can ask about the qualified name of a tenant's application. */
+    /**
+     * Returns whether a load balancer can be queried about this name. Backends cannot query the qualified name of a
+     * tenant's application.
+     */
     private boolean canAskAbout(String name) {
         return cluster.get()
                 .map(Membership::view)
@@ -572,9 +612,12 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Carries out the result of {@link #previewRemoval}, and reopens the paths that are closed for that name.
+     * Performs a removal returned by {@link #previewRemoval}.
      *
-     * @return what a person should know about paths that may still be closed, one line each
+     * <p>When a protected application disappears, the load balancers normally block its URL paths. This method asks
+     * them to lift that block.
+     *
+     * @return one-line notes for the user about paths that may still be blocked
      */
     public synchronized List<String> remove(String name, Removal removal) throws RefusedException {
         Change change = removal.change().orElse(null);

@@ -30,15 +30,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds and saves the files in which the applications of this process are defined.
+ * Finds and saves the files that define this process's applications.
  *
- * <p>This class is also the source for the private directory (see {@link ApplicationDirectories}), which is read only if it exists, and
- * only by the process that has locked the state directory. Thread-safe.
+ * <p>This class also supplies the applications in the private directory (see {@link ApplicationDirectories}). That
+ * directory is optional. Only the process that has locked the state directory reads it. Thread-safe.
  */
 final class ApplicationFiles implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);
 
-    /** The file in which {@code scrimp add} kept its arguments before it wrote application files. */
+    /** Legacy file in which earlier versions of {@code scrimp add} stored their arguments. */
     private static final String FORMER_LIST = "applications.json";
 
     private static final Duration RETRY = Duration.ofSeconds(1);
@@ -52,7 +52,7 @@ final class ApplicationFiles implements ApplicationSource {
     private volatile Consumer<Contents> consumer = ignored -> {};
     private volatile Contents contents = Contents.EMPTY;
 
-    /** Why the start has failed; empty once it has succeeded. */
+    /** Errors from the last attempt to start this source; empty once it has started. */
     private volatile List<Problem> startProblems = List.of();
 
     /**
@@ -98,15 +98,20 @@ final class ApplicationFiles implements ApplicationSource {
             startProblems = List.of();
         } catch (IOException e) {
             startProblems = List.of(AgentProblem.ADDED_APPLICATIONS_UNREADABLE.of(IoErrorText.text(e)));
-            // The process before this one may be about to end.
+            // Retry, because the state directory may still be locked by a previous process that is about to exit.
             worker.after(RETRY, () -> start(to));
         }
         report(null);
     }
 
-    /** @param fresh what the private directory contains now; null if that has not changed */
+    /**
+     * Passes the current contents and any startup errors to the consumer.
+     *
+     * @param fresh the new contents of the private directory, or null if they are unchanged
+     */
     private void report(@Nullable Contents fresh) {
-        // Not the lock of this object, which is held while waiting for the directory's thread.
+        // Lock on 'worker', not on 'this', to avoid a deadlock. The directory watcher's thread calls this method, and
+        // other methods hold 'this' while they wait for that thread.
         synchronized (worker) {
             contents = fresh == null ? contents : fresh;
             List<Problem> problems = Stream.concat(startProblems.stream(), contents.problems().stream())
@@ -124,7 +129,11 @@ final class ApplicationFiles implements ApplicationSource {
         }
     }
 
-    /** Writes a file for each entry, unless a file had already taken its place. A file that has never been valid has not. */
+    /**
+     * Migrates the legacy {@code applications.json} by writing an application file for each of its entries. An entry is
+     * skipped if an existing file already defines the application. A file that has never been valid does not count as a
+     * definition.
+     */
     private void convertFormerList(SavedStates files) throws IOException {
         files.hold();
         Path list = files.path(FORMER_LIST);
@@ -155,7 +164,10 @@ final class ApplicationFiles implements ApplicationSource {
                 common.map(DirectoryApplications::directory), own.map(DirectoryApplications::directory));
     }
 
-    /** Whether an application is defined in one of the two directories. Reads no file. */
+    /**
+     * Returns whether {@code origin} is the application's file in the common or private directory. Performs no file
+     * I/O.
+     */
     boolean defines(String name, ValueOrigin origin) {
         return common.flatMap(source -> source.origin(name))
                 .or(() -> origin(name))

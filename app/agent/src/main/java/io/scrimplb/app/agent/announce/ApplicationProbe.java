@@ -21,28 +21,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects to each offered application where its requests will arrive, and logs a warning if it does not answer. For a UDP port it
- * asks the kernel instead. Thread-safe.
+ * Checks that each announced application listens on the address that its requests will be sent to, and logs a warning
+ * if it does not. A TCP port is tested by connecting to it, and a UDP port is looked up in the kernel's socket table.
+ * Thread-safe.
  */
 final class ApplicationProbe implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ApplicationProbe.class);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Between two searches for an application that may start at one of several addresses. */
+    /** Interval between probes of an application that may start listening on any of several addresses. */
     private static final Duration REPEAT = Duration.ofSeconds(1);
 
     private final Function<Application, List<InetSocketAddress>> addresses;
     private final Consumer<Map<Application, InetSocketAddress>> located;
     private final Worker worker;
 
-    // For the worker.
+    // Accessed only on the worker thread.
     private final Set<String> reported = new HashSet<>();
     private final Map<Application, InetSocketAddress> places = new LinkedHashMap<>();
     private Worker.Scheduled repetition = Worker.Scheduled.NONE;
 
     /**
-     * @param addresses at which an application may listen, in the order of trying
-     * @param located gets the address of each application: the one that has answered last, else the first one
+     * @param addresses returns the candidate addresses of an application, in the order in which to try them
+     * @param located receives the address of each application, which is the address that last responded or else the
+     *     first candidate
      */
     ApplicationProbe(
             Function<Application, List<InetSocketAddress>> addresses,
@@ -54,20 +56,20 @@ final class ApplicationProbe implements AutoCloseable {
     }
 
     /**
-     * Returns at once.
+     * Probes the applications asynchronously.
      *
-     * @param follow whether to notice that an application moves to another one of its addresses
+     * @param follow whether to keep watching for an application that moves to another of its candidate addresses
      */
     void check(List<Application> applications, boolean follow) {
         worker.execute(() -> {
             repetition.cancel();
-            // One that restarts just now keeps its address.
+            // Keep the known addresses, so that an application that is restarting does not lose its address.
             places.keySet().retainAll(applications);
             search(applications, applications, follow, true);
         });
     }
 
-    /** Completed with the applications that did not answer, when the checks so far are done. */
+    /** Returns a future that completes with the unresponsive applications once all pending probes have finished. */
     CompletableFuture<Set<Application>> silent() {
         return worker.submit(() -> places.keySet().stream()
                 .filter(one -> reported.contains(place(one)))
@@ -87,7 +89,11 @@ final class ApplicationProbe implements AutoCloseable {
         }
     }
 
-    /** At 127.0.0.1 it is found whether it listens there or on all addresses. From another address it may retreat there. */
+    /**
+     * Returns whether the address at which the application was found must be rechecked regularly. For example, 10.0.0.5
+     * stops working if the application restarts and binds only to loopback. 127.0.0.1 is not rechecked, because it
+     * works for both loopback and wildcard binds.
+     */
     private boolean mayMove(Application application) {
         InetSocketAddress place = places.get(application);
         return place != null
@@ -96,7 +102,10 @@ final class ApplicationProbe implements AutoCloseable {
                 && SocketTable.isAvailable();
     }
 
-    /** Asks the kernel, so that the application sees no connection. */
+    /**
+     * Returns whether the application has stopped listening on its known address. Uses the kernel's socket table, so
+     * that the application sees no connection.
+     */
     private boolean hasLeft(Application application) {
         return mayMove(application)
                 && SocketTable.listeners(
@@ -109,11 +118,12 @@ final class ApplicationProbe implements AutoCloseable {
         return application.name() + "@" + addresses.apply(application);
     }
 
-    /** Returns whether the address of the application is known now. */
+    /** Tries the application's candidate addresses, and returns whether its address is now known. */
     private boolean locate(Application application) {
         List<InetSocketAddress> tried = addresses.apply(application);
         if (application.endpoint() != null && tried.size() == 1) {
-            // There is nothing to search, and containers cause many announcements.
+            // Use the only candidate address without probing it. This code runs for every announcement, and
+            // announcements are frequent when containers come and go.
             places.put(application, tried.get(0));
             return true;
         }

@@ -12,11 +12,13 @@ import java.util.function.Consumer;
 public interface ApplicationSource extends AutoCloseable {
 
     /**
-     * The complete current contents of a source. An application that is no longer listed counts as deliberately
-     * removed. A source that cannot be read must therefore keep listing its last applications, and add a problem.
+     * All applications and problems that a source currently has.
      *
-     * @param applications includes a {@linkplain ApplicationDefinition#closed closed} placeholder for each definition
-     *     that cannot be used
+     * <p>An application that is missing from the list counts as deliberately removed. After a read error, a source must
+     * therefore repeat its previous list and add a problem.
+     *
+     * @param applications includes a {@linkplain ApplicationDefinition#closed placeholder} for each definition that
+     *     cannot be used
      */
     record Contents(List<ApplicationDefinition> applications, List<Problem> problems) {
         public static final Contents EMPTY = new Contents(List.of(), List.of());
@@ -27,16 +29,26 @@ public interface ApplicationSource extends AutoCloseable {
         }
     }
 
-    /** For people, and the subject of its problems: the key or command that fills it, such as {@code application-config-dir}. */
+    /**
+     * Returns the display name of this source, which is also used as the subject of its problems. This is the related
+     * configuration key or command, such as {@code application-config-dir}.
+     */
     String name();
 
-    /** Where one of its applications is defined; empty if the source no longer has it. Does not block. */
+    /** Returns where an application is defined, or empty if it is no longer in this source. Does not block. */
     Optional<ValueOrigin> origin(String application);
 
-    /** @param consumer gets the contents at the start and after each change, on any thread, one call at a time */
+    /**
+     * Starts watching this source.
+     *
+     * @param consumer receives the contents initially and after each change; may be called on any thread, but never
+     *     concurrently
+     */
     void start(Consumer<Contents> consumer);
 
-    /** What stops and starts the containers of an application. Empty if this source has no containers. */
+    /**
+     * Returns a service that stops and starts an application's containers, or empty if this source has no containers.
+     */
     default Optional<Service> containers(String application) {
         return Optional.empty();
     }
@@ -46,7 +58,7 @@ public interface ApplicationSource extends AutoCloseable {
         return false;
     }
 
-    /** Safe twice, and without {@link #start}. */
+    /** Closes this source. May be called more than once, and without a prior call to {@link #start}. */
     @Override
     default void close() {}
 }

@@ -17,7 +17,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** The tunnels through which load balancers reach the applications of this process. Loads nothing if {@code tunnel} is off. A load balancer opens them only when it has applications and is not alone. Thread-safe. */
+/**
+ * Manages the tunnels through which load balancers reach the applications of this process. The tunnel code is not
+ * loaded if {@code tunnel} is off. A load balancer opens tunnels only if it has applications and the cluster has other
+ * load balancers. Thread-safe.
+ */
 public final class ApplicationTunnels implements Feature, MembershipEvents {
     private final Role role;
     private final TunnelMode mode;
@@ -46,7 +50,8 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
         context.addListener(this);
         context.addProblems(() -> tunnels.isEmpty() ? List.of() : applications.problems());
         context.addProblems(() -> tunnels.isEmpty() ? List.of() : tunnels.get().problems());
-        // Also with auto, because a load balancer begins with the tunnel.
+        // Unless tunnels are off, a backend is ready only once a tunnel is open. Auto mode needs one too: it may switch
+        // to direct connections later, but its first requests use the tunnel.
         context.addReadinessCheck(() -> role == Role.BACKEND && mode != TunnelMode.OFF && count() == 0
                 ? List.of("no tunnel is open")
                 : List.of());
@@ -64,7 +69,7 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
         tunnels = cluster.get().tunnels().map(port -> OutboundTunnels.ofBackend(port, applications));
     }
 
-    /** Takes whether this process has applications now. */
+    /** Records whether this process currently has any applications, and updates the tunnels accordingly. */
     synchronized void offers(boolean any) {
         if (any != offering) {
             offering = any;
@@ -78,7 +83,10 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
         viewChanged(cluster.get().view());
     }
 
-    /** Asks for the view under the lock, so that an older one cannot follow a newer one. */
+    /**
+     * Updates the tunnels after a membership change. Ignores the argument and reads the latest cluster view under the
+     * lock, so that a delayed call cannot apply an outdated view.
+     */
     @Override
     public synchronized void viewChanged(ClusterView view) {
         if (!connecting) {
@@ -93,7 +101,7 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
                 own -> own.viewChanged(wanted ? now : new ClusterView(now.self(), List.of(now.self()), Set.of())));
     }
 
-    /** Empty if there are none to open. */
+    /** Returns the outbound tunnels, or empty if this process does not need any. */
     public Optional<OutboundTunnels> own() {
         return tunnels;
     }
@@ -107,15 +115,18 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
     }
 
     /**
-     * Takes no new requests, and waits for the others.
+     * Stops accepting new requests and waits for the requests in flight.
      *
-     * @return whether they have ended within the limit, which is some seconds at least
+     * @return whether the requests finished within the limit, which is raised to a minimum of a few seconds
      */
     public boolean drain(Duration limit) {
         return tunnels.map(own -> own.drain(limit)).orElse(true);
     }
 
-    /** They carry requests until the next process has opened its own. */
+    /**
+     * Stops following cluster changes. Existing tunnels keep carrying requests until the successor process has opened
+     * its own.
+     */
     @Override
     public synchronized void release() {
         connecting = false;

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The applications of the configuration file and of {@code --app}. Thread-safe. */
+/** Provides the applications defined in the configuration file or with {@code --app}. Thread-safe. */
 final class ConfiguredApplications implements ApplicationSource {
     private final Set<String> flags;
     private volatile LoadedConfig loaded;

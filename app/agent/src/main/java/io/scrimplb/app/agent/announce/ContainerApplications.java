@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The applications of the containers of Docker or Podman. Thread-safe. */
+/** Provides the applications that run in Docker or Podman containers. Thread-safe. */
 final class ContainerApplications implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ContainerApplications.class);
 

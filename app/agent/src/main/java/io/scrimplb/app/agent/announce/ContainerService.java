@@ -13,14 +13,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** Stops and starts the containers of one application: those that have its labels, and no others. Thread-safe. */
+/**
+ * Stops and starts the containers of an application. Only containers with that application's labels are affected.
+ * Thread-safe.
+ */
 record ContainerService(ContainerWatcher watcher, String application) implements Service {
     @Override
     public String name() {
         return "containers of " + watcher.firstApplicationWithContainersOf(application);
     }
 
-    /** A stopped container of an earlier image is no replica, and stays stopped. */
+    /**
+     * Starts the containers that use the same image as the newest container. Containers with an older image are not
+     * replicas and remain stopped.
+     */
     @Override
     public CompletableFuture<?> start() {
         List<String> ids = watcher.containersOf(application);
@@ -63,7 +69,8 @@ record ContainerService(ContainerWatcher watcher, String application) implements
     private CompletableFuture<Void> change(
             List<String> ids, String verb, Function<String, CompletableFuture<?>> request) {
         return CompletableFuture.allOf(ids.stream().map(request).toArray(CompletableFuture<?>[]::new))
-                // Requests wait, and the event may come later.
+                // Read the containers' new state right away. The container engine's change event may come late, and
+                // client requests are waiting.
                 .whenComplete((done, failure) -> watcher.refresh(ids))
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         new IOException("the container engine failed to " + verb + " its container ("

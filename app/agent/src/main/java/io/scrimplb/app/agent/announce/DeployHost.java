@@ -21,7 +21,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** Connects deploys and sleep with the announcement, the conditions and the health checks of this process. Thread-safe. */
+/**
+ * Gives the deploy and sleep logic access to the announcement, condition reports and health checks of this process.
+ * Thread-safe.
+ */
 record DeployHost(
         OfferedApplications offered, Announcer announcer, ApplicationAddresses addresses, LocalApplications local)
         implements ApplicationHost, Service.Finder {
@@ -39,7 +42,10 @@ record DeployHost(
         return announcer.source(application).flatMap(source -> source.containers(application));
     }
 
-    /** A container can only ever name itself. */
+    /**
+     * Returns the service that stops and starts an application. A containerized application can only control its own
+     * containers, never a systemd unit.
+     */
     @Override
     public Optional<Service> of(String application, SleepConfig sleep) {
         return containers(application).or(() -> sleep.unit().map(SystemdUnit::new));
@@ -64,10 +70,13 @@ record DeployHost(
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
         announcer.checks().hold(held);
-        // After a failed start, a missing socket may be the reason.
+        // Suppress the "missing Unix socket" problem for applications that were stopped on purpose. Keep it for those
+        // that failed to start, because it may explain the failure.
         local.hold(held.stream().filter(name -> !failedToStart.contains(name)).collect(Collectors.toSet()));
         ConditionReports conditions = announcer.drains().reports();
-        // A socket that was missing a second ago must not count against an application that is released now.
+        // Refresh the list of failing endpoints before the load balancers are told to resume sending requests.
+        // Otherwise, an application that has just started could be reported as failing because its socket was missing
+        // earlier.
         conditions.failing(local.failing());
         conditions.hold(modes, failedToStart);
     }
@@ -82,7 +91,9 @@ record DeployHost(
         return check(endpoint, addresses.of(endpoint), strict);
     }
 
-    /** The first address that does not refuse counts, as for the requests. */
+    /**
+     * Checks the addresses in order and, as requests do, uses the first address that does not refuse the connection.
+     */
     private CompletableFuture<CheckResult> check(Application endpoint, List<InetSocketAddress> places, boolean strict) {
         return announcer.checks().checkOnce(endpoint, places.get(0), strict).thenCompose(result -> {
             boolean absent = result.kind() == CheckResult.Kind.REFUSED || result.kind() == CheckResult.Kind.UNKNOWN;

@@ -20,17 +20,25 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The applications of a directory such as {@code application-config-dir}. One that vanishes stays for a moment, because its file may be rewritten or renamed.
- * It stays longer if a new error appears meanwhile, because it may be in that file now. Thread-safe.
+ * Provides the applications defined in a directory such as {@code application-config-dir}. Thread-safe.
+ *
+ * <p>An application that disappears is kept for a grace period, in case its file is being rewritten or renamed. It is
+ * kept longer if any file gets a new error during that period, because its definition may have moved into that file.
  */
 final class DirectoryApplications implements ApplicationSource {
-    /** Longer than the directory takes to report a broken file. */
+    /**
+     * How long an application is kept after it disappears from the directory. The application may have moved to an
+     * invalid file, and the directory watcher must have enough time to report that file.
+     */
     static final Duration GRACE = Duration.ofMillis(800);
 
-    /** The number of applications for which a broken file is reported. */
+    /**
+     * Maximum number of problems reported for one invalid file. Up to this limit, each application in the file gets its
+     * own problem.
+     */
     private static final int MAX_OUTDATED = 5;
 
-    /** An application that the directory no longer has. */
+    /** An application that has disappeared from the directory. */
     private static final class Vanished {
         final List<ApplicationDefinition> endpoints;
         final List<ConfigProblem> errorsBefore;
@@ -49,7 +57,7 @@ final class DirectoryApplications implements ApplicationSource {
 
     private volatile Consumer<Contents> consumer = contents -> {};
 
-    // Changed only under the lock of this.
+    // Modified only while holding this object's lock.
     private final Map<String, Vanished> vanished = new TreeMap<>();
     private volatile ApplicationDirectory.Reading last =
             new ApplicationDirectory.Reading(List.of(), List.of(), List.of());
@@ -85,7 +93,10 @@ final class DirectoryApplications implements ApplicationSource {
         return watcher.isPresent();
     }
 
-    /** Reads the directory at once, after this process has changed a file. If the application has gone from it, that was intended. */
+    /**
+     * Rescans the directory immediately after this process has changed a file. If the application is now missing, the
+     * removal was intentional and no grace period applies.
+     */
     void changed(String application) {
         watcher.ifPresent(ApplicationDirectoryWatcher::scanNow);
         synchronized (this) {
@@ -140,7 +151,7 @@ final class DirectoryApplications implements ApplicationSource {
         consumer.accept(new Contents(applications, problems));
     }
 
-    /** One line for all errors of a file. */
+    /** Joins the errors of each file into a single line, keyed by file. */
     private static Map<String, String> byFile(List<ConfigProblem> errors) {
         Map<String, String> lines = new TreeMap<>();
         for (ConfigProblem error : errors) {

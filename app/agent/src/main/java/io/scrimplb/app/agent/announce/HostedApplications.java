@@ -28,7 +28,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The features for the applications of this machine. A role creates one, and decides in which order they start and stop. Thread-safe. */
+/**
+ * Assembles the features that manage the applications on this machine. The load balancer or backend creates an instance
+ * and decides the order in which the features start and stop. Thread-safe.
+ */
 public final class HostedApplications {
     private final Role role;
     private final Announcer.Audience audience;
@@ -43,9 +46,9 @@ public final class HostedApplications {
     private final Deploys deploys;
 
     /**
-     * @param admin the bound admin address of this process
-     * @param state the state directory; empty if there is none
-     * @param files the files of this process in there
+     * @param admin supplies the bound admin address of this process
+     * @param state the state directory, or empty if there is none
+     * @param files this process's files in the state directory
      */
     public HostedApplications(
             LoadedConfig loaded,
@@ -65,14 +68,16 @@ public final class HostedApplications {
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
                 new ApplicationTunnels(role, tunnel, () -> audience.membership().orElseThrow(), addresses, metrics);
-        // A load balancer is on a public machine, and opens no further port there if the others have tunnels.
+        // Directories and Unix sockets are served on extra ports. A load balancer's machine is public, so keep these
+        // ports on loopback if the other load balancers can reach them through tunnels.
         this.local = new LocalApplications(
                 this::admits, role == Role.BACKEND ? onlyTunnels : tunnel != TunnelMode.OFF, state, directories);
         addresses.ownPorts(port -> local.ports().contains(port));
 
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
-        // It starts first, so that a flag whose place a file has taken is never in force.
+        // An application file can override an --app flag. Start the directory source first, so that an overridden flag
+        // never takes effect.
         Optional<DirectoryApplications> directory = loaded.applicationDirectory()
                 .map(path -> new DirectoryApplications(path, files, Worker.named("removed-files")));
         directory.ifPresent(sources::add);
@@ -81,7 +86,7 @@ public final class HostedApplications {
                 directory, configured, files, config.backend().allowedUnits());
         sources.add(applicationFiles);
 
-        // Containers come last, so that the other sources keep their names, and claim their routes first.
+        // Containers come last, so that the other sources win conflicts over names and routes.
         DockerConfig.of(config, role)
                 .filter(docker -> !loaded.onlyOrchestrator())
                 .ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
@@ -110,7 +115,7 @@ public final class HostedApplications {
                 () -> tunnels.offers(!announcer.announcement().applications().isEmpty()));
     }
 
-    /** Takes the applications of a configuration that was read again. */
+    /** Updates the applications from a reloaded configuration. */
     public void reload(LoadedConfig fresh) {
         configured.reload(fresh);
     }
@@ -123,7 +128,7 @@ public final class HostedApplications {
         return changes;
     }
 
-    /** All features, in the order of opening. */
+    /** Returns all features in the order in which they must be opened. */
     public List<Feature> features() {
         Feature following = Feature.onOpen(to -> to.addListener(new MembershipEvents() {
             @Override
@@ -134,7 +139,8 @@ public final class HostedApplications {
                 }
             }
         }));
-        // The deploys hear of an answer after the announcer has stored it.
+        // List the announcer before the deploys, because listeners are called in this order. The announcer stores the
+        // load balancers' drain progress, which the deploys then read.
         return List.of(
                 announcer,
                 deploys,
@@ -145,7 +151,10 @@ public final class HostedApplications {
                 Feature.onOpen(to -> to.addListener(changes)));
     }
 
-    /** Empty on a load balancer without applications, where a drain would only hit those that are added later. */
+    /**
+     * Returns the object that drains this machine's applications. Returns empty on a load balancer that hosts no
+     * applications, because there is nothing to drain.
+     */
     public Optional<DrainControl> drains() {
         return Optional.of(announcer.drains())
                 .filter(control ->
@@ -168,7 +177,10 @@ public final class HostedApplications {
         return addresses;
     }
 
-    /** Whether a connection to a directory or socket comes from a load balancer, directly or through a tunnel, or from a health check. */
+    /**
+     * Returns whether to accept a connection to a served directory or socket. It must come from a health check or from
+     * a load balancer, either directly or through a tunnel.
+     */
     private boolean admits(InetSocketAddress from, InetSocketAddress to) {
         if (audience.hasDialled(from, to)
                 || tunnels.own().filter(own -> own.hasDialled(from, to)).isPresent()

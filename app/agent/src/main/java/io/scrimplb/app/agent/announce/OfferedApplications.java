@@ -35,8 +35,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Merges the sources into the announcement. If two have an application of the same name, the first one wins, except that
- * an application file takes the place of a flag. Thread-safe. */
+/**
+ * Merges the applications from all sources into the announcement. If two sources define the same name, the first source
+ * wins, except that an application file overrides an {@code --app} flag. Thread-safe.
+ */
 final class OfferedApplications {
     private static final Logger log = LoggerFactory.getLogger(OfferedApplications.class);
 
@@ -47,16 +49,19 @@ final class OfferedApplications {
     private final Problems problems = new Problems();
 
     private Predicate<String> isFlag = application -> false;
-    /** The name of the source of each application, also of those that are left out. */
+    /** Maps each application, including skipped applications, to the name of its source. */
     private Map<String, String> origins = Map.of();
 
     private Overlay overlay = Overlay.NONE;
     private Runnable definitionsChanged = () -> {};
 
-    /** The endpoints of each application before the overlay, by name. */
+    /**
+     * The endpoint definitions as the sources provide them, without the overrides made by deploys and sleep. Keyed by
+     * application name.
+     */
     private volatile Map<String, List<ApplicationDefinition>> defined = Map.of();
 
-    /** The announced and the hidden endpoints, by {@link #place}. */
+    /** All endpoints, keyed by {@link #place}. Includes the endpoints that a deploy keeps out of the announcement. */
     private volatile Map<String, Application> endpoints = Map.of();
 
     /** The routes of the definitions that cannot be used. */
@@ -66,7 +71,7 @@ final class OfferedApplications {
     private Announcement current;
 
     /**
-     * @param sources their names, in order
+     * @param sources the source names, in order of precedence
      * @param local opens ports for directories and sockets
      */
     OfferedApplications(
@@ -86,13 +91,16 @@ final class OfferedApplications {
         return current;
     }
 
-    /** What the load balancers get in addition to {@link #current}; see {@link Application#closed}. */
+    /**
+     * Returns the placeholders for unusable definitions, which are announced in addition to {@link #current}. See
+     * {@link Application#closed}.
+     */
     synchronized List<Application> closed() {
         return closed;
     }
 
     /**
-     * Takes the new contents of a source. Logs each problem once while it lasts.
+     * Replaces the contents of a source. Each problem is logged only when it first appears.
      *
      * @return whether the announcement has changed
      */
@@ -102,9 +110,10 @@ final class OfferedApplications {
     }
 
     /**
-     * Applies what deploys and sleep change.
+     * Applies overrides to the application definitions. The overrides come from deploys and from putting applications
+     * to sleep.
      *
-     * @return whether the announcement or the hidden endpoints have changed
+     * @return whether the announcement has changed, or any endpoint that the overrides hide has changed
      */
     synchronized boolean use(Overlay next) {
         if (next.equals(overlay)) {
@@ -114,7 +123,12 @@ final class OfferedApplications {
         return merge();
     }
 
-    /** @param names tells the applications that {@code --app} defines. A file has more keys, so that is where users go on */
+    /**
+     * Sets how to recognize applications that come from an {@code --app} flag. An application file of the same name
+     * overrides such an application.
+     *
+     * @param names tests whether the named application is defined by {@code --app}
+     */
     synchronized void flags(Predicate<String> names) {
         isFlag = names;
     }
@@ -128,12 +142,15 @@ final class OfferedApplications {
         return defined;
     }
 
-    /** The announced endpoints, and those that the overlay hides. */
+    /** Returns all endpoints, including those that a deploy keeps out of the announcement. */
     Collection<Application> reachable() {
         return endpoints.values();
     }
 
-    /** The one of them that is at the same place as this endpoint. */
+    /**
+     * Returns the endpoint with the same application name and target as {@code endpoint}, whether or not it is
+     * currently announced.
+     */
     Optional<Application> resolved(ApplicationDefinition endpoint) {
         return Optional.ofNullable(endpoints.get(place(endpoint)));
     }
@@ -142,12 +159,12 @@ final class OfferedApplications {
         return Application.identity(endpoint.name(), ApplicationTarget.of(endpoint));
     }
 
-    /** The name of the source that has an application. */
+    /** Returns the name of the source that defines an application. */
     synchronized Optional<String> source(String application) {
         return Optional.ofNullable(origins.get(application));
     }
 
-    /** @param changed runs when the announcement has changed because a host name leads elsewhere */
+    /** @param changed called when the announcement changes because a host name resolves to a different address */
     void followHosts(Runnable changed) {
         hosts.onChange(() -> {
             if (merge()) {
@@ -161,9 +178,9 @@ final class OfferedApplications {
     }
 
     /**
-     * The endpoints that the sources define, by the names of their applications.
+     * Returns the endpoints defined by all sources, keyed by application name.
      *
-     * @param skipped gets the definitions that cannot be used
+     * @param skipped collects the definitions that cannot be used
      */
     private Map<String, List<ApplicationDefinition>> read(List<Problem> found, List<ApplicationDefinition> skipped) {
         List<ApplicationDefinition> all = new ArrayList<>();
@@ -187,14 +204,16 @@ final class OfferedApplications {
                     continue;
                 }
                 if (name.equals(DockerConfig.NAME) && unreadable.containsKey(application.name())) {
-                    // A mistake in a file must not hand the name of its application to a container.
+                    // Keep the name reserved for its application file, even though the file is invalid. Otherwise, a
+                    // typo in the file would let a container take over the name.
                     origins.putIfAbsent(application.name(), unreadable.get(application.name()));
                 }
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
                 if (first.equals(name)) {
                     all.add(application);
                 } else if (first.equals(Subject.APPLICATION_FILE) && isFlag.test(application.name()) && isFirst(name)) {
-                    // The flag would come back, without any protection, if the file were deleted.
+                    // A file overrides this --app flag. Warn the user, because deleting the file would put the flag
+                    // back into effect and serve the application without the protection configured in the file.
                     found.add(AgentProblem.APPLICATION_FLAG_OVERRIDDEN.of(application.name()));
                 } else {
                     skipped.add(application);
@@ -241,7 +260,8 @@ final class OfferedApplications {
             String source = origins.getOrDefault(one.name(), "");
             if (one.local().isEmpty()
                     && local.ports().contains(one.application().applicationPort())) {
-                // Its clients would get another application's files without the filters of that one.
+                // Reject this application: it points at a port on which this process serves another application's
+                // directory or socket. Clients could use it to bypass that application's filters.
                 skipped.add(one);
                 found.add(ofSource(
                         source,
@@ -287,7 +307,10 @@ final class OfferedApplications {
         return application.local().map(target -> new LocalApplications.Served(application.name(), target));
     }
 
-    /** With the IP address of its host. Without one, the application keeps its routes, and has one endpoint less. */
+    /**
+     * Returns the endpoint with its host name replaced by an IP address. If there is no usable address, the application
+     * keeps its routes but loses this endpoint.
+     */
     private Application resolved(Application application, Consumer<Problem> problem) {
         NamedEndpoint endpoint = application.endpoint();
         String host = application.host();
@@ -310,16 +333,16 @@ final class OfferedApplications {
     }
 
     /**
-     * Changes the address of the applications.
+     * Changes the advertised address of the applications.
      *
-     * @param address null for the one that the load balancers see
+     * @param address the new address, or null to use the address that the load balancers observe
      */
     synchronized void move(@Nullable String address) {
         advertiseAddress = address;
         current = next(current.applications(), false);
     }
 
-    /** The announcement to send before leaving. */
+    /** Returns the announcement to send before leaving the cluster. */
     synchronized Announcement goodbye() {
         return next(current.applications(), true);
     }
@@ -329,7 +352,6 @@ final class OfferedApplications {
                 current.revision() + 1, advertiseAddress, applications, leaving, current.tunnel(), complete);
     }
 
-    /** The problems of the sources. */
     List<Problem> problems() {
         return problems.get();
     }

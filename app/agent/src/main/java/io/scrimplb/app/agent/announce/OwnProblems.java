@@ -28,13 +28,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices applications of this machine at whose ports nothing listens, and tells the load balancers what is wrong here. Thread-safe.
+ * Detects local applications that are not listening on their ports, and reports the problems of this process to the
+ * load balancers. Thread-safe.
  */
 final class OwnProblems implements Feature, MembershipEvents {
-    /** Kinds of problems that the load balancers see themselves, or that somebody wants. */
+    /**
+     * Kinds of problems that are not sent to the load balancers. They notice link problems themselves, and a drain is
+     * intentional.
+     */
     private static final Set<String> NOT_SENT = Set.of("link", "drain");
 
-    /** While nothing is wrong or new, only one of so many checks lists the problems of all features. */
+    /**
+     * The interval, counted in periodic checks, for collecting the problems of all features. It applies only while
+     * nothing is wrong and nothing has changed.
+     */
     private static final int CALM_CHECKS = 5;
 
     private final Role role;
@@ -46,7 +53,7 @@ final class OwnProblems implements Feature, MembershipEvents {
     private volatile List<Problem> silent = List.of();
     private volatile boolean viewChanged;
 
-    // Only for the thread of the checks.
+    // Accessed only on the thread that runs the checks.
     private @Nullable Announcement followed;
     private Map<Application, PortWatch.Place> places = Map.of();
     private int watched;
@@ -72,7 +79,8 @@ final class OwnProblems implements Feature, MembershipEvents {
         if (role == Role.BACKEND) {
             context.addProblems(() -> silent);
         }
-        // The others ask a load balancer for its list, so it sends only what explains an endpoint.
+        // Choose which problems to send to the load balancers. A backend sends all of its problems. A load balancer
+        // sends only those of the directories and sockets that it serves.
         context.addCheck(() -> check(role == Role.BACKEND ? context::problems : local::problems));
     }
 
@@ -124,7 +132,8 @@ final class OwnProblems implements Feature, MembershipEvents {
         List<MemberProblems.Entry> entries =
                 problems.stream().map(ReportedProblems::toEntry).toList();
         MemberProblems next = new MemberProblems(entries, local.targets(), announcer.hasEngineOutage());
-        // A load balancer that has moved is a new member.
+        // Resend unchanged problems when the cluster membership changes. A load balancer whose address has changed
+        // joins as a new member and needs to receive them again.
         if (moved || !next.equals(sent)) {
             audience.membership().ifPresent(joined -> {
                 joined.problems(next);
@@ -133,7 +142,12 @@ final class OwnProblems implements Feature, MembershipEvents {
         }
     }
 
-    /** An advertised address may be that of a NAT, which does not lead back from here. So any socket of this machine counts then. */
+    /**
+     * Returns the addresses to check to find out whether an application is listening.
+     *
+     * <p>Behind NAT, the advertised address belongs to the gateway and may be unreachable from here. If no address is
+     * local, the wildcard address is therefore added, which matches any local socket on the application's port.
+     */
     private PortWatch.Place placesOf(Application application) {
         List<InetSocketAddress> all = new ArrayList<>(addresses.of(application));
         if (application.host() == null && all.stream().noneMatch(one -> PortWatch.isLocal(one.getAddress()))) {

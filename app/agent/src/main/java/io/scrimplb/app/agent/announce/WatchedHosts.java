@@ -14,9 +14,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/** Looks up the host names in the addresses of applications, and follows them. Has no thread while there is none. Thread-safe. */
+/**
+ * Periodically resolves the host names in application addresses. Uses no thread while there are no host names.
+ * Thread-safe.
+ */
 final class WatchedHosts implements AutoCloseable {
-    /** Between two lookups. The JVM keeps an answer for some seconds too. */
+    /** Interval between lookups. The JVM also caches results for several seconds. */
     static final Duration PAUSE = Duration.ofSeconds(2);
 
     private final HostLookup resolver;
@@ -32,12 +35,12 @@ final class WatchedHosts implements AutoCloseable {
         this.worker = worker;
     }
 
-    /** @param listener runs after an answer has changed, without a lock */
+    /** @param listener called when a lookup result changes, with no lock held */
     void onChange(Runnable listener) {
         changed = listener;
     }
 
-    /** Sets the hosts to follow. Returns at once. */
+    /** Sets the hosts to resolve periodically. Does not block. */
     synchronized void follow(Set<String> next) {
         Set<String> names =
                 next.stream().filter(host -> IpLiteral.parse(host).isEmpty()).collect(Collectors.toSet());
@@ -52,7 +55,10 @@ final class WatchedHosts implements AutoCloseable {
         }
     }
 
-    /** Keeps the address in use while the name still has it, and while the lookup fails. Otherwise it prefers IPv4. */
+    /**
+     * Resolves a host name. The current address is kept if it is still among the results or if the lookup fails. When a
+     * new address is needed, IPv4 is preferred.
+     */
     private void lookUp(String host) {
         boolean news;
         try {
@@ -75,7 +81,7 @@ final class WatchedHosts implements AutoCloseable {
         }
     }
 
-    /** Empty until a lookup has succeeded. */
+    /** Returns the IP address of a host, or empty if no lookup of its name has succeeded yet. */
     Optional<InetAddress> address(String host) {
         return IpLiteral.parse(host).or(() -> Optional.ofNullable(addresses.get(host)));
     }

@@ -1,10 +1,11 @@
 /**
- * What a process does for the applications of its machine, in both roles.
+ * Announces the applications on this machine, on both load balancers and backends.
  *
- * <p>Each {@link io.scrimplb.app.agent.announce.ApplicationSource} hands over applications. {@link
+ * <p>Each {@link io.scrimplb.app.agent.announce.ApplicationSource} provides application definitions. {@link
  * io.scrimplb.app.agent.announce.OfferedApplications} merges them into one announcement, and the {@link
- * io.scrimplb.app.agent.announce.Announcer} sends it and reports how they are doing. {@link io.scrimplb.app.agent.announce.HostedApplications} puts
- * these together with the tunnels and the ports for directories and sockets.
+ * io.scrimplb.app.agent.announce.Announcer} sends it and reports the applications' health. {@link
+ * io.scrimplb.app.agent.announce.HostedApplications} connects these classes to the tunnels and to the ports for
+ * directories and sockets.
  */
 @NullMarked
 package io.scrimplb.app.agent.announce;

@@ -5,7 +5,9 @@ import io.scrimplb.app.core.admin.Resource;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The resources for the applications of this machine, the same in both roles. */
+/**
+ * The admin API resources for the applications on this machine. Load balancers and backends provide the same resources.
+ */
 public final class ApplicationResources {
     private ApplicationResources() {}
 

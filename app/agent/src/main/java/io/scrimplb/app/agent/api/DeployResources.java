@@ -38,20 +38,23 @@ import java.util.function.Function;
 public final class DeployResources {
     public static final String DEPLOYS = "/api/v1/deploys";
 
-    /** Less than commands wait for a change. */
+    /**
+     * Maximum time that an API request waits for the result of a deploy operation. It is shorter than the CLI's request
+     * timeout, so that the CLI gets a response before it gives up.
+     */
     private static final long WAIT_SECONDS = 15;
 
     private static final Set<String> FIELDS =
             Set.of("to", "version", "canary", "timeout", "drain-timeout", "wait-for-streams");
 
-    /** No step of a deploy may take longer. */
+    /** The allowed range for the timeout of a deploy step. */
     public static final ScalarType<Duration> LIMIT = ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1));
 
     /**
-     * The answer to {@code GET /api/v1/deploys}.
+     * The response to {@code GET /api/v1/deploys}.
      *
      * @param applications names of the applications that can be deployed here
-     * @param running names of those with a deploy in progress
+     * @param running names of the applications with a deploy in progress
      */
     public record Listing(SortedSet<String> applications, SortedSet<String> running) {}
 
@@ -104,7 +107,10 @@ public final class DeployResources {
         return answer(deploys.begin(request.variable("name"), wanted), DeployResources::ok);
     }
 
-    /** A new target is published as one of {@code scrimp add} is, so the same rules hold. */
+    /**
+     * Returns an error response if the caller may not deploy to this target. A deploy exposes a port or directory to
+     * clients, so it needs the same permissions as {@code scrimp add}.
+     */
     private Optional<Reply> refusal(Caller caller, String target) {
         if (ApplicationTarget.isOnDisk(target) && !caller.isAtSocket()) {
             return Optional.of(Reply.text(

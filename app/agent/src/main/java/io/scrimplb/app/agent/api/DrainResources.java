@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * {@code /api/v1/drain} and {@code /api/v1/undrain}: take applications of a backend out of service, and show how far that is.
- * Thread-safe.
+ * {@code /api/v1/drain} and {@code /api/v1/undrain}: take a backend's applications out of service, return them to
+ * service and report drain progress. Thread-safe.
  */
 public final class DrainResources {
     public static final String DRAIN = "/api/v1/drain";
@@ -29,7 +29,7 @@ public final class DrainResources {
             "this is a load balancer without applications of its own; drain a backend with scrimp drain --backend NAME, or with"
                     + " PATCH /api/v1/config/members/NAME");
 
-    /** The response of all three resources. {@link DrainStatus} describes its fields. */
+    /** The response to a drain, undrain or drain status request. {@link DrainStatus} describes the fields. */
     public record Progress(
             SortedSet<String> draining,
             SortedMap<String, Integer> inFlight,
@@ -44,7 +44,10 @@ public final class DrainResources {
         this.controls = controls;
     }
 
-    /** @param control empty on a load balancer without applications, which only says how to drain from there */
+    /**
+     * @param control supplies the drain control. It is empty on a load balancer without applications, in which case the
+     *     responses explain how to drain a backend
+     */
     public static List<Resource> of(Supplier<Optional<DrainControl>> control) {
         DrainResources resources = new DrainResources(control);
         return List.of(
@@ -58,7 +61,7 @@ public final class DrainResources {
         return control.isEmpty() ? NO_BACKEND : reply(control.get().status());
     }
 
-    /** Drains, or takes that back. The parameter {@code app} may name one application. */
+    /** Starts or cancels a drain. The optional {@code app} parameter restricts the operation to one application. */
     private Reply change(AdminRequest request) {
         Optional<DrainControl> control = controls.get();
         if (control.isEmpty()) {

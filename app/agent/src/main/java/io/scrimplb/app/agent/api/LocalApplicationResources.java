@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code /api/v1/local-applications}: adds, changes and removes applications of the machine on which the process runs. Whoever may do so can publish
- * any of its ports, so a token of the cluster is not enough. Thread-safe.
+ * {@code /api/v1/local-applications}: adds, changes and removes applications on this machine. These operations can
+ * publish any port of the machine, so a cluster token is not sufficient to authorize them. Thread-safe.
  */
 public final class LocalApplicationResources {
     public static final String PATH = "/api/v1/local-applications";
@@ -57,25 +57,25 @@ public final class LocalApplicationResources {
     public record Listing(List<Listed> applications) {}
 
     /**
-     * The file of an application.
+     * The file that defines an application.
      *
-     * @param keys those of the application itself; absent if the file has a mistake
+     * @param keys the settings of this application only; absent if the file is invalid
      */
     public record Definition(String name, String definedIn, String text, Optional<JsonNode> keys, String revision) {}
 
     /**
-     * Adds an application, or changes the parts that are given.
+     * A request to add an application or update the specified parts of it.
      *
-     * @param application as for {@link ApplicationFlag#parseChange}
-     * @param settings further keys; null removes one
-     * @param revision if present, the change is refused unless the file still has this revision
+     * @param application see {@link ApplicationFlag#parseChange}
+     * @param settings additional keys to set; a null value removes the key
+     * @param revision if present, the change is rejected unless the file still has this revision
      */
     public record AddRequest(String application, Optional<ObjectNode> settings, Optional<String> revision) {}
 
     /** Replaces the text of an application's file. {@code revision} is as in {@link AddRequest}. */
     public record EditRequest(String text, Optional<String> revision) {}
 
-    /** @param replaces the earlier target and routes of the application, if they were different */
+    /** @param replaces the application's previous target and routes, if they have changed */
     public record Added(
             Optional<String> replaces,
             @JsonUnwrapped Confirmation.Report effects,
@@ -83,7 +83,12 @@ public final class LocalApplicationResources {
             List<String> notes,
             String definedIn) {}
 
-    /** @param letIn whether the application stays, and only its endpoints that were left out are let in */
+    /**
+     * The response to a removal request.
+     *
+     * @param letIn true if the request did not remove the application. Instead, it made the load balancers accept the
+     *     application's previously excluded endpoints
+     */
     public record Removed(
             String message, boolean letIn, @JsonUnwrapped Confirmation.Report effects, List<String> notes) {}
 
@@ -125,7 +130,10 @@ public final class LocalApplicationResources {
         return Reply.jsonLine(200, new Listing(all));
     }
 
-    /** Needs the same rights as a change, because the file may contain password hashes. */
+    /**
+     * Returns an application's file. Requires the same permissions as a change, because the file may contain password
+     * hashes.
+     */
     private Reply show(AdminRequest request) throws RequestRefusedException {
         String name = request.variable("name");
         return answer(request, () -> {
@@ -200,7 +208,7 @@ public final class LocalApplicationResources {
         Reply run() throws ApplicationChanges.RefusedException, RequestRefusedException;
     }
 
-    /** Runs one action at a time, so that no change comes between another one and its preview. */
+    /** Runs an action under a lock, so that no other change can occur between previewing a change and applying it. */
     private synchronized Reply answer(AdminRequest request, Action action) throws RequestRefusedException {
         if (!request.caller().ownsProcess()) {
             return FORBIDDEN;

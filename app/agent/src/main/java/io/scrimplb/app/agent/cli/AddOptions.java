@@ -23,17 +23,23 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The options of {@code scrimp add} for everyday settings, and the keys of an application that they stand for. */
+/** Defines the {@code scrimp add} options for common settings and translates them to application keys. */
 final class AddOptions {
     private static final String FILTERS = "filters";
     private static final String FILES = "files";
     private static final List<String> TARGETS = List.of("port", "application-port", "address", FILES);
 
-    /** The order in which new filters are placed. An outsider is refused before being asked for a password, and both come before the rest. */
+    /**
+     * The order in which new filters are inserted. Address checks come before authentication, so that a blocked client
+     * is never asked for a password. Both come before the remaining filters.
+     */
     private static final List<String> FILTER_ORDER =
             List.of("allow", "deny", "rate-limit", "auth", "headers", "respond", "rewrite");
 
-    /** Where Debian, Fedora and Arch Linux put the socket of php-fpm. On Debian, the first is a link to that of the installed version. */
+    /**
+     * The php-fpm socket paths on Debian, Fedora and Arch Linux. The Debian path is a symlink to the socket of the
+     * installed version.
+     */
     private static final List<String> PHP_SOCKETS =
             List.of("/run/php/php-fpm.sock", "/run/php-fpm/www.sock", "/run/php-fpm/php-fpm.sock");
 
@@ -96,7 +102,8 @@ final class AddOptions {
         }
         ArrayNode filters = before.deepCopy();
         if (!flag.target().isEmpty() && !redirects() && TARGETS.stream().noneMatch(present::has)) {
-            // So far a redirect has stood in place of a target, and it would still answer all requests.
+            // Remove the redirect filter when a redirect-only application gets a target. Otherwise, the filter would
+            // keep answering all requests and none would reach the target.
             filters.removeIf(entry -> entry.size() == 1 && entry.has("respond"));
         }
         changeFilters(filters);
@@ -137,7 +144,7 @@ final class AddOptions {
                         .putObject("respond")
                         .put("status", 308)
                         .put("location", location(url)));
-        // Last, so that nobody types a password before a mistake in another option is reported.
+        // Prompt for passwords last, so that errors in other options are reported before the user types anything.
         for (String user : users.get()) {
             if (user.contains(":")) {
                 throw usage("--password takes only the name of the user, and then asks for the password");
@@ -149,7 +156,10 @@ final class AddOptions {
         }
     }
 
-    /** Returns the first matching filter of a kind that is not limited by {@code when}, or inserts an empty entry for it. */
+    /**
+     * Returns the first filter that has the given kind, satisfies {@code matches} and has no {@code when} condition. If
+     * there is none, inserts an empty entry into {@code filters} and returns that entry.
+     */
     private static ObjectNode filter(ArrayNode filters, String kind, Predicate<JsonNode> matches) {
         return filters.valueStream()
                 .filter(entry -> entry.has(kind) && !entry.has("when") && matches.test(entry))
@@ -158,7 +168,10 @@ final class AddOptions {
                 .orElseGet(() -> filters.insertObject(position(filters, kind)));
     }
 
-    /** Returns the index for a new filter: after all filters of earlier kinds, and then before those of later kinds. */
+    /**
+     * Returns the index at which to insert a new filter. It goes after all filters that precede its kind in {@code
+     * FILTER_ORDER}. If possible, it also goes before the filters that follow its kind.
+     */
     private static int position(ArrayNode filters, String kind) {
         int rank = FILTER_ORDER.indexOf(kind);
         List<String> earlier = FILTER_ORDER.subList(0, rank);

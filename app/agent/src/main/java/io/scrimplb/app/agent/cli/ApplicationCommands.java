@@ -34,9 +34,12 @@ import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** {@code scrimp add}, {@code edit}, {@code remove} and {@code reload}: the commands that change what the processes of this machine offer. */
+/**
+ * Implements {@code scrimp add}, {@code edit}, {@code remove} and {@code reload}, which change the applications offered
+ * by the processes on this machine.
+ */
 public record ApplicationCommands(CommandContext context) {
-    /** The process asks a load balancer twice, and writes a file. */
+    /** Response timeout, long enough for the process to query a load balancer twice and write a file. */
     private static final Duration ANSWER = Duration.ofSeconds(40);
 
     private static final int NOT_FOUND = 404;
@@ -155,7 +158,7 @@ public record ApplicationCommands(CommandContext context) {
         if (!reply.ok() && reply.status() != NOT_FOUND) {
             throw failure(process, reply, refused);
         }
-        // Not reply.json(), which makes strings safe for a terminal. The text has to stay exactly as it is.
+        // Avoid reply.json(), which sanitizes strings for terminal output. The file's text must be preserved exactly.
         return reply.ok()
                 ? Optional.of(ProcessApi.bind(new JsonTrees().readTree(reply.body()), Definition.class))
                 : Optional.empty();
@@ -177,10 +180,13 @@ public record ApplicationCommands(CommandContext context) {
         context.hint("It is defined in " + added.definedIn());
     }
 
-    /** @param refused the beginning of the message if it is not made */
+    /** @param refused the prefix of the error message if the change fails */
     private record Change(String method, String path, String body, String refused) {}
 
-    /** Makes a change. Unless it is confirmed, tries it first, and asks if it takes something from another application. */
+    /**
+     * Sends a change request. An unconfirmed change is first sent as a dry run. If the dry run shows that an
+     * application would lose a domain, a path or access protection, the user is asked to confirm.
+     */
     private AdminClient.Reply change(AdminClient process, Change change, boolean confirmed) throws IOException {
         if (confirmed) {
             return send(process, change.method(), change.path() + "?confirm=true", change.body());

@@ -31,7 +31,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp list} and {@code scrimp show}: which applications there are, and where they and their settings are defined. */
+/**
+ * Implements {@code scrimp list} and {@code scrimp show}, which display the applications and where they and their
+ * settings are defined.
+ */
 public record DefinitionCommands(CommandContext context) {
     /** The number of routes or targets that a row of the list shows. */
     private static final int MAX_IN_ROW = 2;
@@ -101,7 +104,10 @@ public record DefinitionCommands(CommandContext context) {
         context.out().println(QuotedText.printable(line));
     }
 
-    /** Combines what a load balancer knows about all applications with what each process of this machine knows about its own. */
+    /**
+     * Returns all known applications by name. Merges the load balancer's cluster-wide list with the lists of locally
+     * defined applications from the processes on this machine.
+     */
     private static SortedMap<String, Definition> definitions(ProcessSearch search) {
         SortedMap<String, Definition> all = new TreeMap<>();
         for (AdminClient client : search.all()) {
@@ -120,7 +126,10 @@ public record DefinitionCommands(CommandContext context) {
         return all;
     }
 
-    /** The local process knows the file and the targets as they are written. A load balancer knows the routes, and the other machines. */
+    /**
+     * Merges two descriptions of an application. The file and the configured targets come from the local process. The
+     * routes come from the load balancer, which also knows about definitions on other machines.
+     */
     private static Definition combine(Definition ofBalancer, Definition here) {
         if (ofBalancer.definedIn().size() <= 1) {
             List<String> routes = ofBalancer.routes().isEmpty() ? here.routes() : ofBalancer.routes();
@@ -143,7 +152,10 @@ public record DefinitionCommands(CommandContext context) {
                 : definition.definedIn().stream().map(Place::place).collect(Collectors.joining(", "));
     }
 
-    /** Returns the failure for an application that no process of this machine can change. It says where the application can be changed. */
+    /**
+     * Returns the error for an application that no local process is able to change. The message tells the user where to
+     * make the change instead.
+     */
     static CommandFailure notHere(ProcessSearch search, String name) {
         Map<String, Definition> all = definitions(search);
         Definition definition = all.get(name);

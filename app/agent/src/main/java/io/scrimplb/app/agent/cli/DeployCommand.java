@@ -34,7 +34,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 
-/** {@code scrimp deploy}. The process of the application does the work; {@link DeploySession} follows it. */
+/**
+ * Implements {@code scrimp deploy}. The Scrimp LB process that hosts the application performs the deploy, and {@link
+ * DeploySession} tracks its progress.
+ */
 public record DeployCommand(CommandContext context) {
 
     private static final Duration ANSWER = Duration.ofSeconds(20);
@@ -61,7 +64,7 @@ public record DeployCommand(CommandContext context) {
                 .description("Command that restarts the application, given after --")
                 .build();
         spec.addPositional(command);
-        // Each of these options becomes the field of the request that has the same name.
+        // Each of these options is sent as a request field of the same name.
         List<OptionSpec> options = new ArrayList<>();
         options.add(CommandSpecs.text(
                 spec,
@@ -126,7 +129,7 @@ public record DeployCommand(CommandContext context) {
                     spec.commandLine(), "use either --to TARGET, or -- and the command that restarts the application");
         }
         if (body.has("to")) {
-            // This process knows what a relative directory means.
+            // Resolve a relative directory here, because only this process knows the user's working directory.
             body.put("to", ApplicationTarget.parse(body.path("to").asText()));
         } else if (body.has("version") || body.has("canary") || body.has("wait-for-streams")) {
             throw new ParameterException(
@@ -151,7 +154,7 @@ public record DeployCommand(CommandContext context) {
         }
     }
 
-    /** The load balancer or backend on this machine that has the application. */
+    /** Returns a client for the local load balancer or backend that hosts the application. */
     private static AdminClient processOf(String name, LoadedConfig loaded) {
         ProcessSearch search = ProcessSearch.of(loaded);
         if (search.all().isEmpty()) {

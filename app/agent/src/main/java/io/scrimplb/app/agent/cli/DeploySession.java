@@ -17,19 +17,25 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** Follows a deploy to its end. It shows the progress, runs the user's command, and renews the lease with each question. */
+/**
+ * Polls a deploy until it finishes, displaying its progress and running the user's restart command. Each poll renews
+ * the deploy's lease.
+ */
 final class DeploySession {
     private static final long POLL_MILLIS = 40;
 
-    /** For one answer, and for a process that refuses connections. The lease has ended by then. */
+    /**
+     * Timeout for a poll of the deploy's status, and the maximum time to retry failed connections. Waiting longer is
+     * pointless, because the server abandons a deploy that has not been polled for this long.
+     */
     private static final Duration SILENCE = Duration.ofSeconds(15);
 
-    /** What shells return for a command that cannot be started. */
+    /** The exit code that shells use for a command that cannot be started. */
     private static final int NOT_STARTED = 127;
 
     private static final String CLEAR_LINE = "\r\u001b[K";
 
-    /** Fits into one line of most terminals. */
+    /** Maximum width of the progress line, chosen to fit most terminals. */
     private static final int DETAIL_COLUMNS = 70;
 
     private final CommandContext context;
@@ -41,7 +47,7 @@ final class DeploySession {
     private String shownDetail = "";
     private volatile boolean ended;
 
-    /** @param begun the answer to the request that began it */
+    /** @param begun the response to the request that started the deploy */
     DeploySession(CommandContext context, AdminClient process, String resource, JsonNode begun) {
         this.context = context;
         this.process = process;
@@ -50,7 +56,9 @@ final class DeploySession {
     }
 
     /**
-     * @param command empty if the application moves to another target
+     * Tracks the deploy until it finishes.
+     *
+     * @param command the restart command, or empty if the application moves to another target
      * @return the exit code
      */
     int follow(List<String> command) throws InterruptedException {
@@ -72,7 +80,7 @@ final class DeploySession {
         }
     }
 
-    /** Waits until the deploy has ended, or needs the command. */
+    /** Polls until the deploy has finished or is ready for the restart command to run. */
     private void awaitChange(String signal) throws InterruptedException {
         while (true) {
             renew(signal);
@@ -84,7 +92,10 @@ final class DeploySession {
         }
     }
 
-    /** Waits for the command whatever becomes of the deploy, because it has the terminal. */
+    /**
+     * Runs the restart command and returns its exit code. Waits for the command even if the deploy fails, because the
+     * command is using the terminal.
+     */
     private int run(List<String> command) throws InterruptedException {
         context.out().println("running " + String.join(" ", command));
         context.out().flush();
@@ -108,7 +119,8 @@ final class DeploySession {
         if (running.exitValue() != ExitCode.OK) {
             context.err().println("scrimp: " + command.get(0) + " exited with " + running.exitValue());
         } else if (is(DeployStatus.State.WORKING)) {
-            // The lease has run out, as after Ctrl-Z.
+            // Wait for the deploy's result. The server has already continued without the restart command, because this
+            // CLI stopped polling for too long (after Ctrl-Z, for example).
             awaitChange("alive");
         }
         return running.exitValue();
@@ -138,7 +150,10 @@ final class DeploySession {
                 + "; do not stop any version until 'scrimp status' shows which one is serving");
     }
 
-    /** Without this, the deploy ends when its lease does. */
+    /**
+     * Aborts an unfinished deploy when the CLI exits. Otherwise, the deploy would continue until the server notices
+     * that the CLI has stopped polling.
+     */
     private void abort() {
         if (!ended) {
             try {
@@ -157,10 +172,14 @@ final class DeploySession {
         return status.state() == state;
     }
 
-    /** @param withDetail whether the last line of the terminal is free for the progress */
+    /**
+     * Prints any new status lines.
+     *
+     * @param withDetail whether the last terminal line may be used to display progress
+     */
     private void show(boolean withDetail) {
         List<String> lines = status.lines();
-        // The reason of a failure goes to standard error.
+        // Skip the last line of a failed deploy, because it is the error message and is printed to standard error.
         for (int end = lines.size() - (is(DeployStatus.State.FAILED) ? 1 : 0); shownLines < end; shownLines++) {
             showDetail("");
             context.out().println(lines.get(shownLines));

@@ -5,15 +5,21 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A private copy of a file, which a person changes in an editor. */
+/** A private temporary copy of a file for the user to edit. */
 final class Draft {
-    /** Follows the conventions of Git and {@code sudoedit}. Debian's {@code editor} is the one that the administrator has chosen. */
+    /**
+     * Shell command that selects and starts an editor, following the conventions of Git and {@code sudoedit}. On
+     * Debian, {@code editor} is the default chosen by the administrator.
+     */
     private static final String START_EDITOR =
             "eval \"${VISUAL:-${EDITOR:-$(command -v editor || command -v nano || echo vi)}}\" '\"$1\"'";
 
     private final Path path;
 
-    /** @param original the path of the real file. The copy gets the same ending, so that the editor knows its syntax */
+    /**
+     * @param original the path of the real file. The copy has the same extension, so that the editor recognizes its
+     *     syntax
+     */
     Draft(String original, String text) throws IOException {
         path = Files.createTempFile("scrimp-", original.substring(original.lastIndexOf('.')));
         Files.writeString(path, text);
@@ -24,7 +30,7 @@ final class Draft {
     }
 
     /**
-     * Runs the editor until it ends, and returns the text.
+     * Runs the editor, waits for it to exit and returns the edited text.
      *
      * @throws CommandFailure if the editor fails
      */

@@ -31,10 +31,10 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
-/** {@code scrimp drain}. */
+/** Implements {@code scrimp drain}, which takes applications out of service. */
 public record DrainCommand(CommandContext context) {
     private static final long POLL_MILLIS = 100;
-    /** Time for the load balancers to answer.  */
+    /** How long to wait for the load balancers to respond. */
     private static final Duration ANSWER = Duration.ofSeconds(5);
 
     /** The fields of {@code /api/v1/status} that say which members offer an application. */
@@ -135,7 +135,10 @@ public record DrainCommand(CommandContext context) {
                                 + " still open");
     }
 
-    /** The backend of this machine, or else its load balancer. Empty if that load balancer has the application from a backend elsewhere. */
+    /**
+     * Returns the local process to drain, preferring the backend over the load balancer. Returns empty if the
+     * application must be drained on a remote backend through the local load balancer.
+     */
     private static Optional<AdminClient> localProcess(LoadedConfig loaded, Optional<String> name) {
         ProcessSearch backends = ProcessSearch.of(loaded, Role.BACKEND);
         Optional<AdminClient> backend = backends.one();
@@ -153,11 +156,12 @@ public record DrainCommand(CommandContext context) {
                         .isPresent()) {
             return Optional.empty();
         }
-        // It says which applications it has.
+        // No process has the application. Send the request to the backend anyway, because its error response shows the
+        // user which applications exist.
         return Optional.of(backend.orElseThrow(() -> noBackend(backends.places())));
     }
 
-    /** Whether a process has an application of its own: this one, or without a name any. */
+    /** Returns whether the process hosts the named application, or any application if {@code name} is empty. */
     private static boolean has(AdminClient process, Optional<String> name) {
         return new ProcessApi(process)
                 .find(DeployResources.DEPLOYS)
@@ -167,7 +171,10 @@ public record DrainCommand(CommandContext context) {
                 .isPresent();
     }
 
-    /** With several, a drain of all would most likely be a mistake. */
+    /**
+     * Returns the only backend that offers the application. Fails if there are several, because draining all of them is
+     * most likely a mistake.
+     */
     private static String onlyBackend(ProcessApi loadBalancer, String name) {
         Set<String> members = new TreeSet<>();
         for (Offers.Application application :
@@ -221,7 +228,10 @@ public record DrainCommand(CommandContext context) {
         }
     }
 
-    /** Why a drain cannot be confirmed while these load balancers are missing, and what to do. */
+    /**
+     * Returns an error message explaining that the drain cannot be confirmed because the given load balancers are
+     * unreachable, and how to proceed.
+     */
     static String unreachable(List<String> names) {
         return "cannot confirm the drain, because requests may still come from outside the cluster: "
                 + String.join(", ", names)

@@ -43,7 +43,8 @@ public record MaintenanceCommand(CommandContext context) {
             boolean on = state.get().orElseThrow().equals("on");
             ProcessApi balancer = context.loadBalancer(flags);
             String document = "/api/v1/config/applications/" + ProcessApi.encoded(name);
-            // A maintenance can be ended while its application is gone.
+            // Fail if the application does not exist, unless the user is turning off a maintenance setting that is
+            // still stored for it.
             if (on || balancer.find(document).isEmpty()) {
                 balancer.application(name);
             }

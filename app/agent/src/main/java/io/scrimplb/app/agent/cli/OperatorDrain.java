@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Drains a backend from a load balancer. It changes the shared configuration, so it also works while the backend is away,
- * and lasts until it is undone. Not thread-safe.
+ * Drains a backend through a load balancer. The drain is stored in the shared configuration, so it also works while the
+ * backend is offline and lasts until it is undone. Not thread-safe.
  */
 final class OperatorDrain {
     private static final String CONFIG = "/api/v1/config/";
@@ -44,7 +44,11 @@ final class OperatorDrain {
 
     private record Application(String name, List<Endpoint> endpoints) {}
 
-    /** @param loadBalancers present if only some load balancers see this state */
+    /**
+     * An endpoint as reported by the admin API.
+     *
+     * @param loadBalancers the load balancers that see the endpoint in {@code state}; absent if all of them do
+     */
     private record Endpoint(
             String address,
             @JsonInclude(NON_DEFAULT) String member,
@@ -63,7 +67,10 @@ final class OperatorDrain {
     private final PrintWriter out;
     /** Name of the machine, which stays the same when the backend restarts. */
     private final String host;
-    /** Name in the shared configuration: the machine, or one of several backends on it. */
+    /**
+     * The name used in the shared configuration. It identifies either the machine or one of several backends on that
+     * machine.
+     */
     private final String target;
 
     private final Set<String> handles = new TreeSet<>();
@@ -71,9 +78,9 @@ final class OperatorDrain {
     private final String query;
 
     /**
-     * @param name of the backend's machine, which means all backends there, or of this run of one backend, as the status
-     *     shows it
-     * @param dryRun only says what would happen
+     * @param name either a machine name, which selects all backends on that machine, or the name of one backend process
+     *     as shown in the status
+     * @param dryRun whether to only report what would happen
      */
     OperatorDrain(ProcessApi loadBalancer, PrintWriter out, String name, Optional<String> application, boolean dryRun) {
         this.loadBalancer = loadBalancer;
@@ -107,7 +114,7 @@ final class OperatorDrain {
         });
     }
 
-    /** @param undo puts it back into service */
+    /** @param undo true to return the backend to service instead of draining it */
     void apply(boolean undo) {
         if (undo && application.isPresent() && isDrainedAsAWhole(target)) {
             throw new CommandFailure(
@@ -145,7 +152,7 @@ final class OperatorDrain {
 
     private JsonNode applyToAll(boolean undo) {
         if (undo) {
-            // Some of its applications or backends may have been drained one by one.
+            // Also undo any drains of individual applications or backends on the target.
             for (Application each : applications().applications()) {
                 String name = each.name();
                 if (isDrained(each)) {
@@ -188,7 +195,7 @@ final class OperatorDrain {
         return loadBalancer.patch(CONFIG + "applications/" + ProcessApi.encoded(name) + query, patch);
     }
 
-    /** Null removes the value (RFC 7396). */
+    /** Returns a merge patch that sets the draining state, or removes it with a null value (RFC 7396). */
     private static ObjectNode state(boolean undo) {
         ObjectNode state = JsonNodeFactory.instance.objectNode();
         return undo ? state.putNull("state") : state.put("state", "draining");
@@ -210,7 +217,7 @@ final class OperatorDrain {
         return offered.endpoints().stream().filter(endpoint -> handles.contains(endpoint.member()));
     }
 
-    /** Waits until all load balancers have taken it out of service, and no request is in flight to it. */
+    /** Waits until all load balancers have taken the endpoints out of service and no requests to them are in flight. */
     void await(Duration limit, boolean withStreams) throws InterruptedException {
         long start = System.nanoTime();
         while (true) {
@@ -222,7 +229,9 @@ final class OperatorDrain {
             int inFlight = endpoints.stream().mapToInt(Endpoint::inFlight).sum() - streams;
             boolean known = answer.unanswered().isEmpty();
             boolean applied = endpoints.stream().allMatch(Endpoint::isOutOfServiceEverywhere);
-            // After the question above, so that one that drops out in between is in one of the two answers.
+            // Ask which load balancers are unreachable only after reading the request counts. In the opposite order,
+            // one that drops out between the two calls would be missed by both, and the drain could wrongly look
+            // complete.
             List<String> unreachable = ProcessApi.bind(
                             loadBalancer.get("/api/v1/config?kind=defaults").path("load-balancers"),
                             ConfigResources.LoadBalancers.class)

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp promote} and {@code scrimp rollback}. */
+/** Implements {@code scrimp promote} and {@code scrimp rollback}. */
 public record VersionCommands(CommandContext context) {
     public CommandSpec promote() {
         return deciding(
@@ -84,7 +84,10 @@ public record VersionCommands(CommandContext context) {
         return "&version=" + ProcessApi.encoded(version);
     }
 
-    /** Empty unless a process on this machine has deployed the application. That one also knows the target before. */
+    /**
+     * Sends the promotion or rollback to the local process that deployed the application, because that process knows
+     * the previous target. Returns empty if there is no such process.
+     */
     private static Optional<JsonNode> endDeploy(LoadedConfig loaded, String target) {
         for (AdminClient process : ProcessSearch.of(loaded).all()) {
             Optional<JsonNode> answer = new ProcessApi(process).postIfThere(DeployResources.DEPLOYS + target);
@@ -96,10 +99,10 @@ public record VersionCommands(CommandContext context) {
     }
 
     /**
-     * The version that somebody means who names none.
+     * Returns the version to act on when the user has not specified a version.
      *
-     * @param application as the admin API describes it
-     * @throws CommandFailure if that is not clear
+     * @param application the application as described by the admin API
+     * @throws CommandFailure if the choice is ambiguous
      */
     static String choose(RolloutAction action, JsonNode application) {
         String name = application.path("name").asText();
@@ -121,7 +124,8 @@ public record VersionCommands(CommandContext context) {
         if (!canary.isEmpty()) {
             meant = canary;
         } else if (action == RolloutAction.ROLL_BACK) {
-            // With one that waits, a roll-back of the one that serves could let it in.
+            // By default, roll back the newest serving version. Use no default if another version is waiting to be
+            // promoted, because the rollback could activate that version by accident.
             meant = waiting.isEmpty() ? newest : List.of();
         } else {
             meant = waiting.isEmpty() && serving.size() > 1 ? newest : waiting;

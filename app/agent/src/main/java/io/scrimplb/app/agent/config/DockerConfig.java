@@ -7,10 +7,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How a process follows Docker or Podman.
+ * Settings for watching Docker or Podman.
  *
- * @param socket the engine's Unix socket, or its host, which has not been looked up yet. Empty to search for the socket
- * @param labels the labels of other programs that are read too
+ * @param socket the engine's Unix socket or unresolved host address; empty to search for the socket
+ * @param labels the label formats of other programs to read as well
  * @param trustImages whether the labels and variables that a container inherits from its image count as its own
  */
 public record DockerConfig(boolean enabled, Optional<SocketAddress> socket, Set<Labels> labels, boolean trustImages) {
@@ -21,14 +21,14 @@ public record DockerConfig(boolean enabled, Optional<SocketAddress> socket, Set<
         VIRTUAL_HOST
     }
 
-    /** The key, and the subject of the problems with containers. */
+    /** The configuration key, which is also used as the subject of container problems. */
     public static final String NAME = "docker";
 
     public DockerConfig {
         labels = Set.copyOf(labels);
     }
 
-    /** Returns the settings of a role, or empty if it follows no engine. */
+    /** Returns the settings for a role, or empty if container discovery is disabled for that role. */
     public static Optional<DockerConfig> of(ScrimpConfig config, Role role) {
         Optional<DockerConfig> section = role == Role.BACKEND
                 ? config.backend().section(DockerConfig.class)

@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The keys of {@code load-balancer-config.docker} and {@code backend-config.docker}. Each role reads only its own. */
+/**
+ * Defines the keys of {@code load-balancer-config.docker} and {@code backend-config.docker}. A load balancer reads only
+ * the first section, and a backend only the second.
+ */
 public final class DockerSchema implements ConfigSection {
     private static final String TCP = "tcp://";
 
@@ -80,7 +83,10 @@ public final class DockerSchema implements ConfigSection {
         return place;
     }
 
-    /** {@code --docker} without the labels of other programs leaves the key {@code labels} of the file as it is. */
+    /**
+     * Converts the command-line flags to settings. {@code --docker} overrides the file's {@code labels} key only if it
+     * names a label format other than Scrimp LB's own.
+     */
     @Override
     public Optional<Mapping> fromFlags(Overrides flags) {
         if (flags.docker().isEmpty()) {
@@ -105,7 +111,7 @@ public final class DockerSchema implements ConfigSection {
         return docker.to(DockerConfig.class);
     }
 
-    /** Reads an address in the form of {@code DOCKER_HOST}. */
+    /** Parses an address in the format of {@code DOCKER_HOST}. */
     public static SocketAddress parseSocket(String text) throws BadValueException {
         if (text.startsWith(TCP)) {
             HostPort address = NetworkTypes.HOST_PORT.parse(text.substring(TCP.length()));

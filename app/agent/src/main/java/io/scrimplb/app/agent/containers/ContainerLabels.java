@@ -23,13 +23,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the labels of one container ask for.
+ * The result of parsing the labels of one container.
  *
- * @param applications none if there is a problem
- * @param problems why it is not served
- * @param closed its applications with nothing but their names and routes, as far as those can be read; they count if there is a problem
- * @param service the same for the replicas of a Compose service, and for a container that replaces one of the same name
- * @param joins whether it is a further endpoint of an application with the same routes, if that one says so too. Otherwise its name decides
+ * @param applications the applications that the labels define; empty if there are any problems
+ * @param problems the reasons why the container is not served
+ * @param closed the names and routes of the container's applications, as far as they can be parsed. If there are
+ *     problems, the load balancers block these routes
+ * @param service an identifier shared by all replicas of a Compose service, or by successive containers with the same
+ *     name
+ * @param joins whether the container is assigned to an application by its routes instead of by name. If true, the
+ *     container becomes an endpoint of an existing application that has the same routes and also has this flag set
  */
 record ContainerLabels(
         List<Labelled> applications,
@@ -38,10 +41,10 @@ record ContainerLabels(
         String service,
         boolean joins) {
     /**
-     * An application at a port of the container.
+     * An application on one port of the container.
      *
-     * @param replaced the same for the time in which its last container is replaced
-     * @param settings those of {@code config}, as a load balancer without defaults would read them
+     * @param replaced the definition to use while the application's last container is being replaced
+     * @param settings the settings of {@code config}, as parsed by a load balancer with no configured defaults
      */
     record Labelled(ApplicationDefinition config, ApplicationDefinition replaced, ApplicationSettings settings) {
         Labelled(ApplicationDefinition config, ApplicationDefinition replaced) {
@@ -57,7 +60,7 @@ record ContainerLabels(
     static final ContainerLabels NONE = new ContainerLabels(List.of(), List.of(), List.of(), "", false);
     static final String COMPOSE = "com.docker.compose.";
 
-    /** The labels that name a service of Compose. */
+    /** The labels that identify a Compose service. */
     static final List<String> SERVICE = List.of(COMPOSE + "project", COMPOSE + "service");
 
     private static final String PREFIX = ApplicationLabels.ROOT + ".";
@@ -70,7 +73,10 @@ record ContainerLabels(
     private static final Set<String> PORT = Set.of("port", "application-port");
     private static final Set<String> ROUTES = Set.of("domains", "domain", "paths", "listen-port");
 
-    /** An engine takes up to 10 s to stop a container, and then starts the next one. */
+    /**
+     * Default request queue settings while a container is being replaced. Requests must be able to wait a long time,
+     * because the container engine takes up to 10 s to stop the old container before it starts the new container.
+     */
     private static final Map<String, String> PATIENT = Map.of("queue-size", "1000", "queue-timeout", "30s");
 
     static ContainerLabels read(Container container, Set<DockerConfig.Labels> kinds) {
@@ -81,7 +87,7 @@ record ContainerLabels(
             }
         });
         String enable = own.remove("enable");
-        // 'compose run' copies the labels of the service.
+        // Ignore one-off containers, because 'compose run' copies the service's labels to them.
         if ("false".equalsIgnoreCase(enable)
                 || "true".equalsIgnoreCase(container.labels().get(COMPOSE + "oneoff"))) {
             return NONE;
@@ -121,7 +127,8 @@ record ContainerLabels(
             }
             closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
         });
-        // nginx-proxy balances all containers of one host.
+        // Decide whether this container joins an existing application that has the same routes. Containers configured
+        // with VIRTUAL_HOST do so by default, to match the behavior of nginx-proxy.
         boolean joins = !own.containsKey(NAME)
                 && ((translated && virtualHost) || !container.labels().containsKey(COMPOSE + "service"));
         return new ContainerLabels(
@@ -132,19 +139,22 @@ record ContainerLabels(
                 joins);
     }
 
-    /** Whether the container does not ask to be served. */
+    /** Returns true if the container's labels do not request that it be served. */
     boolean isEmpty() {
         return applications.isEmpty() && problems.isEmpty();
     }
 
-    /** The same labels for a container that is not served, with one more reason. */
+    /** Returns a copy with no applications and with {@code reason} added to the problems. */
     ContainerLabels refused(Problem reason) {
         List<Problem> all = new ArrayList<>(problems);
         all.add(reason);
         return new ContainerLabels(List.of(), all, closed, service, joins);
     }
 
-    /** Identifies the Compose service, or else the container. Unlike application names, these identifiers cannot collide by chance. */
+    /**
+     * Returns "project/service" for a Compose container, and the container name for any other. This tells unrelated
+     * containers apart when they happen to have the same application name.
+     */
     private static String service(Container container) {
         return container.labels().containsKey(COMPOSE + "service")
                 ? SERVICE.stream()
@@ -157,7 +167,7 @@ record ContainerLabels(
         Map<String, String> labels = new HashMap<>(written);
         for (String key : PORT) {
             String port = labels.getOrDefault(key, "");
-            // As in docker run -p.
+            // Accept the PORT/udp syntax of docker run -p.
             if (port.endsWith(UDP_PORT)
                     && labels.getOrDefault("protocol", "udp").equalsIgnoreCase("udp")) {
                 labels.putAll(Map.of(key, port.substring(0, port.length() - UDP_PORT.length()), "protocol", "udp"));
@@ -169,11 +179,12 @@ record ContainerLabels(
         if (!has(labels, PORT)) {
             labels.put("port", exposed.stream().findFirst().orElse(1).toString());
         }
-        // A container is stopped without a drain.
+        // Turn always-reuse off by default. Containers are stopped without being drained first, so an idle connection
+        // may close just as it is reused for a request.
         if (labels.getOrDefault("protocol", "http").equalsIgnoreCase("http")) {
             labels.putIfAbsent("always-reuse", "false");
         }
-        // First, because a misspelt label also looks like a missing one.
+        // Parse before checking for required labels, so that a misspelled label is not reported as missing.
         ApplicationDefinition config = ApplicationLabels.read(container.name(), labels);
         if (!has(labels, ROUTES)) {
             throw missing(
@@ -209,12 +220,15 @@ record ContainerLabels(
                 List.of(new ConfigProblem(new ValueOrigin.Container(container.name()), PREFIX + key, message)));
     }
 
-    /** Whether there is a label for one of these keys, or for an element of it. */
+    /** Returns whether any label sets one of the given keys or a value nested under it. */
     private static boolean has(Map<String, String> labels, Set<String> keys) {
         return labels.keySet().stream().anyMatch(label -> keys.contains(label.split("[.\\[]", -1)[0]));
     }
 
-    /** With the project, because many projects have a service {@code web}. */
+    /**
+     * Returns the application name. The default includes the Compose project, because service names such as {@code web}
+     * are used by many projects.
+     */
     private static String name(Container container, @Nullable String written, String part) {
         if (written != null && part.isEmpty()) {
             return written;
@@ -227,7 +241,10 @@ record ContainerLabels(
         return fitting(Objects.requireNonNullElse(written, base) + (part.isEmpty() ? "" : "-" + part), MAX_NAME_CHARS);
     }
 
-    /** With only the characters of a name, and shortened so that it stays unique. */
+    /**
+     * Converts text to a valid name by replacing illegal characters. Names that are too long are truncated and given a
+     * hash suffix to keep them unique.
+     */
     static String fitting(String text, int chars) {
         String name = text.replaceAll("[^A-Za-z0-9._-]", "_");
         return name.length() <= chars

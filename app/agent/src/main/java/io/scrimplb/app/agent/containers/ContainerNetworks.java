@@ -19,12 +19,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows the ways from this process to a port of a container.
+ * Determines the addresses at which this process can reach a container's port.
  *
- * @param interfaces the addresses of this process, each with its network
- * @param isolated whether the networks of the engine are hidden from its host, as with a rootless engine and Docker Desktop. The host may
- *     then have other networks with the same addresses
- * @param tunnels whether this process has tunnels. Without them, a load balancer on another machine reaches only published ports
+ * @param interfaces the local addresses of this process, each mapped to its network
+ * @param isolated whether the engine's networks are hidden from its host, as with a rootless engine or Docker Desktop.
+ *     The host may then have unrelated networks with the same addresses
+ * @param tunnels whether this process has tunnels. Without them, a load balancer on another machine can only reach
+ *     published ports
  */
 record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isolated, boolean tunnels) {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
@@ -32,10 +33,10 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
     private static final String SHARED = "container:";
 
     /**
-     * One way.
+     * An address at which a container's port may be reachable.
      *
-     * @param plain whether it is announced as a port of the backend, without an address
-     * @param network as in {@link NamedEndpoint}
+     * @param plain whether it is announced as a port of the backend, without a host address
+     * @param network see {@link NamedEndpoint}
      * @param forwarded whether it is a published port
      */
     record Way(
@@ -44,7 +45,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
             @Nullable AddressRange network,
             boolean forwarded) {}
 
-    /** The addresses that this process has now. An engine adds one with each network. */
+    /** Returns the current local interface addresses. The engine adds an address for each network that it creates. */
     static Map<InetAddress, AddressRange> readInterfaces() {
         Map<InetAddress, AddressRange> found = new LinkedHashMap<>();
         try {
@@ -54,22 +55,25 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                     .forEach(one -> found.put(
                             one.getAddress(), new AddressRange(one.getAddress(), one.getNetworkPrefixLength())));
         } catch (SocketException e) {
-            // Published ports work without them, and the next attempt reads them again.
+            // Continue without the interface list, because published ports do not need it. The list is read again on
+            // the next attempt.
             return Map.of();
         }
         return found;
     }
 
     /**
-     * The ways in the order of preference. The container's own address is better than a published port, whose forwarder accepts
-     * connections that the container refuses.
+     * Returns the candidate addresses for a container's port, best first.
      *
-     * @param all the containers of the engine
+     * <p>The container's own address comes before a port published on the host. A published port accepts connections
+     * even when the container is not listening, which hides failures.
+     *
+     * @param all all containers of the engine
      */
     List<Way> to(Container container, int port, boolean udp, Collection<Container> all) {
         Container.Networking networking = networking(container, all);
         Optional<Container.Network> inside = ownNetwork(all);
-        // What leads to the ports of the engine's host, if this process is in a container.
+        // If this process runs in a container, it reaches the host's ports through the gateway.
         Optional<Way> gateway = inside.flatMap(Container.Network::gateway).flatMap(host -> onLink(host, port));
         if (networking.mode().equals("host")) {
             return inside.isPresent()
@@ -103,7 +107,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 ways.add(new Way(new InetSocketAddress(loopback, bound.getPort()), !tunnels, null, true));
             }
         }
-        // Without tunnels, an address that every load balancer reaches is the only way, if there is one.
+        // Without tunnels, use only addresses that every load balancer can reach, if there are any.
         List<Way> everywhere = ways.stream()
                 .filter(way -> way.plain()
                         || (way.network() == null && !way.address().getAddress().isLoopbackAddress()))
@@ -111,7 +115,10 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
         return tunnels || everywhere.isEmpty() ? ways : everywhere;
     }
 
-    /** That of another container if it shares its network, as in a pod. */
+    /**
+     * Returns the container's network settings. If it shares another container's network, as in a pod, returns that
+     * container's settings.
+     */
     private static Container.Networking networking(Container container, Collection<Container> all) {
         String mode = container.networking().mode();
         String owner = mode.startsWith(SHARED) ? mode.substring(SHARED.length()) : null;
@@ -122,7 +129,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 .networking();
     }
 
-    /** A network of the container in which this process runs; empty on the host. */
+    /** If this process runs in a container, returns one of that container's networks. Returns empty on the host. */
     private Optional<Container.Network> ownNetwork(Collection<Container> all) {
         return all.stream()
                 .flatMap(container -> container.networking().networks().stream())
@@ -130,7 +137,10 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 .min(Comparator.comparing(network -> network.gateway().isEmpty()));
     }
 
-    /** Empty unless this process is in the network of the address. By any other route, the address would be that of a stranger. */
+    /**
+     * Returns {@code address} as a candidate if it is on a directly attached network. Otherwise returns empty, because
+     * a connection would be routed to an unrelated machine instead of the container.
+     */
     private Optional<Way> onLink(InetAddress address, int port) {
         return interfaces.values().stream()
                 .filter(network -> network.contains(address))

@@ -31,32 +31,48 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The containers of an engine, and the applications that follow from them. A container is an endpoint while it runs, is healthy, has
- * accepted a connection unless it uses UDP, and has not been asked to end. An application without such a container keeps its routes and filters.
+ * Tracks the containers of Docker or Podman and derives applications from them. Performs no I/O and reads no clock. Not
+ * thread-safe.
  *
- * <p>An application belongs to the service of its first container. Containers of other services join it only with the same filters and
- * routes, or stand in while none of its own is ready. One that was already waiting cannot end a protection in that way. Has no I/O and no clock. Not thread-safe.
+ * <p>A container is <em>ready</em> if it is running and healthy, has accepted a connection (not required for UDP) and
+ * has not been told to stop. Ready containers become endpoints. An application without any keeps its routes and
+ * filters.
+ *
+ * <p>A container's <em>service</em> is its Compose service, or else its own name. The service of an application's first
+ * container is the application's <em>owner</em>. A container of another service may:
+ *
+ * <ul>
+ * <li>serve alongside the owner, if it has the same filters and routes;
+ * <li>take over while the owner has no ready container.
+ * </ul>
+ *
+ * <p>A takeover may remove the application's access protection only if the container was created after the owner was
+ * last ready.
  */
 final class ContainerTable {
-    /** So long after its last container was deleted, an application counts as being replaced. Then it counts as removed. */
+    /**
+     * How long to wait for a replacement after an application's last container is deleted, before treating the
+     * application as removed.
+     */
     static final Duration REPLACEMENT = Duration.ofSeconds(30);
 
-    /** A container that still runs so long after a signal has ignored it. */
+    /** A container that is still running this long after a stop signal is assumed to have ignored the signal. */
     static final Duration SIGNAL_IGNORED = Duration.ofMinutes(2);
 
-    /** A container that accepts no connection for so long is a problem. */
+    /** How long a container may fail to accept connections before a problem is reported. */
     static final Duration SILENT = Duration.ofSeconds(5);
 
-    /** The same for one whose own health check has not passed yet. */
+    /** How long a container may take to pass its own health check before a problem is reported. */
     static final Duration SLOW = Duration.ofSeconds(60);
 
-    /** A port of one run of a container. */
+    /** Identifies a container port during a single run of the container. */
     record Port(Container container, int number, boolean udp) {}
 
     /**
-     * What to announce.
+     * The applications and problems to announce.
      *
-     * @param containers the ids of those that belong to each application, whether they run or not. If some may sleep, only those
+     * @param containers the IDs of each application's containers, whether running or not. If some of an application's
+     *     containers are allowed to sleep, only these containers are listed
      */
     record Result(
             List<ApplicationDefinition> applications, List<Problem> problems, Map<String, List<String>> containers) {
@@ -68,18 +84,18 @@ final class ContainerTable {
         private Image image;
         private ContainerLabels labels;
 
-        /** When it got its present state. */
+        /** When the container entered its current state. */
         private Instant since;
 
-        /** When it was asked to end; null if it was not. */
+        /** When the container received a stop signal, or null if it has not. */
         private @Nullable Instant signalled;
 
-        /** Whether an event has made what is known of it outdated. */
+        /** Whether an event has made the stored container state stale. */
         private boolean outdated;
 
         private final Map<Integer, Way> ways = new HashMap<>();
 
-        /** The ways that have failed, by port. */
+        /** The addresses that were tried without success, keyed by container port. */
         private final Map<Integer, List<Way>> tried = new HashMap<>();
 
         Entry(Container container, Image image, ContainerLabels labels, Instant since) {
@@ -104,9 +120,9 @@ final class ContainerTable {
         }
     }
 
-    /** A container that asks to be an endpoint of an application. */
+    /** A container whose labels make it a potential endpoint of an application. */
     private record Candidate(Entry entry, Labelled application) {
-        /** Empty unless it can take requests. */
+        /** Returns the container's address, or empty if it is not ready for requests. */
         Optional<Way> way() {
             return Optional.ofNullable(
                             entry.ways.get(application.config().application().applicationPort()))
@@ -118,27 +134,36 @@ final class ContainerTable {
         }
     }
 
-    /** An application that has containers, or had until lately. */
+    /** An application that has, or recently had, containers. */
     private static final class Known {
         private Labelled latest;
         private boolean joins;
 
-        /** The service to which it belongs; null while only containers with wrong labels have asked for it. */
+        /**
+         * The Compose service or standalone container that owns the application. Null as long as all containers that
+         * name the application have invalid labels.
+         */
         private @Nullable String owner;
 
-        /** When the owner last had a container. */
+        /** When the service that owns the application last had a container. */
         private Instant ownerSeen = Instant.EPOCH;
 
-        /** When the container that {@link #latest} comes from was created. */
+        /** Creation time of the container that supplied {@link #latest}. */
         private Instant ownerCreated = Instant.EPOCH;
 
-        /** When a container of the owner was last ready; before that, when the application was first seen. */
+        /**
+         * When the service that owns the application last had a container that was ready for requests. Initially the
+         * time at which the application was first seen.
+         */
         private Instant ownerReady;
 
-        /** The container of another service that last served in place of the owner; null if none has. */
+        /**
+         * The last container of another service that served the application in place of its owner, or null if there has
+         * been none.
+         */
         private @Nullable Candidate standIn;
 
-        /** The oldest first. */
+        /** Ordered from oldest to newest. */
         private List<Candidate> candidates = new ArrayList<>();
 
         private Instant lastSeen = Instant.EPOCH;
@@ -152,8 +177,16 @@ final class ContainerTable {
         }
 
         /**
-         * Whether a container of another service may take the place of the owner. If the owner is protected, the container must have been
-         * created after the owner was last ready, or protect all its routes. One that is older than the owner also needs the same filters.
+         * Returns whether {@code other}, a container of a different service, may take over this application. The rules
+         * stop a leftover container from exposing a protected application. One of these must hold:
+         *
+         * <ul>
+         * <li>The current owner has no access protection.
+         * <li>{@code other} was created after the owner was last ready.
+         * <li>{@code other} covers all of the owner's routes and has the same filters.
+         * <li>{@code other} covers those routes, has its own access protection, and is newer than the owner's
+         * container.
+         * </ul>
          */
         boolean mayBeReplacedBy(Candidate other) {
             Instant created = other.entry().container.created();
@@ -169,8 +202,10 @@ final class ContainerTable {
         }
 
         /**
-         * The service that has stood in with a protection of its own since the owner's container was created. Load balancers give that
-         * older container no more requests, so it must not displace this service.
+         * Returns the service that has permanently taken over the application from its owner, if any.
+         *
+         * <p>Once the load balancers see a newer container with different access protection, they stop sending requests
+         * to older ones. A takeover by such a container therefore cannot be reversed.
          */
         Optional<String> newerProtection() {
             return Optional.ofNullable(standIn)
@@ -184,7 +219,10 @@ final class ContainerTable {
             return application.settings().filters().stream().anyMatch(ApplicationSettings::outlastsItsApplication);
         }
 
-        /** Also counts a container that has an invalid label, or for which another service stands in. */
+        /**
+         * Returns whether the service that owns the application has any container. Containers that receive no requests
+         * also count, such as those with an invalid label or those replaced by another service.
+         */
         boolean hasContainerOfOwner() {
             return Stream.concat(entries.stream(), candidates.stream().map(Candidate::entry))
                     .anyMatch(entry -> entry.labels.service().equals(owner));
@@ -199,7 +237,9 @@ final class ContainerTable {
         this.kinds = kinds;
     }
 
-    /** What is known about the image of a container; empty if it has not been inspected with success. */
+    /**
+     * Returns the cached description of a container's image, or empty if the image has not been inspected successfully.
+     */
     Optional<Image> imageOf(Container container) {
         return Optional.ofNullable(entries.get(container.id()))
                 .filter(entry -> entry.container.image().equals(container.image()) && !entry.labels.isEmpty())
@@ -207,7 +247,7 @@ final class ContainerTable {
                 .filter(image -> image.failure().isEmpty());
     }
 
-    /** The ids of the containers that are not served because their images could not be inspected. */
+    /** Returns the IDs of the containers that are not served because their images could not be inspected. */
     List<String> withUnknownImages() {
         return entries.values().stream()
                 .filter(entry -> entry.image.failure().isPresent())
@@ -215,7 +255,7 @@ final class ContainerTable {
                 .toList();
     }
 
-    /** Takes what the engine says now. */
+    /** Stores the latest state that the engine has reported for a container. */
     void put(Container container, Image image, Instant now) {
         Entry entry = entries.computeIfAbsent(
                 container.id(), id -> new Entry(container, image, InheritedLabels.read(container, image, kinds), now));
@@ -237,7 +277,8 @@ final class ContainerTable {
         if (!sameRun || container.state() == State.STOPPED) {
             entry.signalled = null;
         }
-        // A way stays while the container joins further networks.
+        // Forget the container's addresses if it has restarted, stopped, left a network or changed its published ports.
+        // Joining another network leaves them valid.
         if (!sameRun
                 || container.state() == State.STOPPED
                 || !container
@@ -260,7 +301,9 @@ final class ContainerTable {
         entries.remove(id);
     }
 
-    /** A container has got a signal. The engine still says that it runs. */
+    /**
+     * Records that a container has received a signal. The engine still reports the container as running at this point.
+     */
     void signalled(String id, int signal, Instant now) {
         Entry entry = entries.get(id);
         if (entry != null && entry.container.endsBy(signal)) {
@@ -268,7 +311,7 @@ final class ContainerTable {
         }
     }
 
-    /** A container has ended or was paused. It gets no requests until the next {@link #put}. */
+    /** Records that a container has exited or was paused. It receives no requests until the next {@link #put}. */
     void interrupted(String id) {
         Entry entry = entries.get(id);
         if (entry != null) {
@@ -282,7 +325,7 @@ final class ContainerTable {
         return entries.values().stream().map(entry -> entry.container).toList();
     }
 
-    /** The ports to which a way has to be found. */
+    /** Returns the container ports for which no reachable address is known yet. */
     Set<Port> unreached() {
         Set<Port> ports = new HashSet<>();
         for (Entry entry : entries.values()) {
@@ -298,9 +341,10 @@ final class ContainerTable {
     }
 
     /**
-     * Takes the outcome of a search. It is ignored if the container has changed meanwhile.
+     * Records the result of probing a port's candidate addresses. The result is ignored if the container has changed in
+     * the meantime.
      *
-     * @param found empty if none of the ways has answered
+     * @param found the address that responded, or empty if none did
      */
     void searched(Port port, List<Way> tried, Optional<Way> found) {
         Entry entry = entries.get(port.container().id());
@@ -311,9 +355,9 @@ final class ContainerTable {
     }
 
     /**
-     * Decides what to announce. Call it after each change, and about once a second.
+     * Computes the applications to announce. Call this after each change and about once per second.
      *
-     * @param connected whether the engine answers. Otherwise no application counts as removed
+     * @param connected whether the engine is responding. If it is not, no application is treated as removed
      */
     Result result(Instant now, boolean connected) {
         for (Known known : applications.values()) {
@@ -370,7 +414,7 @@ final class ContainerTable {
         return new Result(announced, problems.stream().distinct().toList(), containers);
     }
 
-    /** Adds a candidate, and returns the name of its application. */
+    /** Registers a container as a potential endpoint of an application, and returns the application's name. */
     private String add(Entry entry, Labelled application, Instant now) {
         String name = nameFor(entry, application.config());
         Known known = applications.computeIfAbsent(name, unknown -> new Known(application, now));
@@ -382,7 +426,10 @@ final class ContainerTable {
         return name;
     }
 
-    /** Decides which candidates take part, and makes endpoints of those that are ready. */
+    /**
+     * Decides which of the containers labelled for an application may serve it, and creates an endpoint for each
+     * accepted container that is ready.
+     */
     private static void admit(String name, Known known, Instant now, List<Problem> problems) {
         if (known.candidates.isEmpty()) {
             return;
@@ -416,7 +463,7 @@ final class ContainerTable {
                                     .application()
                                     .hasRoutesOf(inForce.config().application()))) {
                 known.entries.add(candidate.entry());
-                // The newest first, because its settings count.
+                // Put the newest container first, because the first endpoint's settings apply.
                 candidate.way().ifPresent(way -> known.endpoints.add(0, endpoint(name, candidate, way)));
             } else if (candidate.entry().isUp()) {
                 boolean tooOld = !known.mayBeReplacedBy(candidate)
@@ -432,7 +479,10 @@ final class ContainerTable {
         }
     }
 
-    /** A container that was already running when the owner's was started may have stood in, although this process has not seen it. */
+    /**
+     * Guesses which container served the application while its owning service was down, before this process began
+     * watching. Picks the newest ready container of another service that started before the owner's container.
+     */
     private static Optional<Candidate> earlierStandIn(Known known) {
         return newestOf(known.owner, known)
                 .flatMap(owner -> known.candidates.stream()
@@ -446,8 +496,10 @@ final class ContainerTable {
     }
 
     /**
-     * The owner, unless another service can stand in for it on all its routes, and the owner is neither ready nor asleep, or
-     * that service has a {@linkplain Known#newerProtection newer protection}.
+     * Returns the service whose containers should receive the application's requests. This is normally the service that
+     * owns the application. Another service that covers all of the owner's routes is chosen in two cases: the owner is
+     * neither ready nor asleep, or the other service has already taken over with {@linkplain Known#newerProtection a
+     * newer container and different access protection}.
      */
     private static @Nullable String servingService(Known known) {
         ApplicationDefinition wanted = known.latest.config();
@@ -473,7 +525,10 @@ final class ContainerTable {
                 && one.paths().containsAll(other.paths());
     }
 
-    /** The newest candidate of a service that is ready, or else its newest one. */
+    /**
+     * Returns the newest ready container that a service has for the application, or the service's newest container if
+     * none is ready.
+     */
     private static Optional<Candidate> newestOf(@Nullable String service, Known known) {
         return known.candidates.stream()
                 .filter(candidate -> candidate.service().equals(service))
@@ -487,7 +542,11 @@ final class ContainerTable {
         return candidate.application().config().withName(name).at(way.address().getPort(), endpoint);
     }
 
-    /** {@code docker run} gives the next container of an application another name, so there the routes decide. */
+    /**
+     * Returns the name of the application that a container belongs to. A container started with {@code docker run}
+     * joins an existing application with the same routes. Its name is no guide, because it usually differs from that of
+     * the container it replaces.
+     */
     private String nameFor(Entry entry, ApplicationDefinition config) {
         return applications.entrySet().stream()
                 .filter(other -> entry.labels.joins()
@@ -499,9 +558,11 @@ final class ContainerTable {
     }
 
     /**
-     * A container with a wrong label has not been removed, so its application stays as it was.
+     * Handles a container with an invalid label. The container still exists, so its application is not treated as
+     * removed.
      *
-     * @return its routes with the name of that application, for the load balancers to keep closed
+     * @return a definition with the application's name and the container's routes. The load balancers must block
+     *     requests on these routes
      */
     private ApplicationDefinition close(Entry entry, ApplicationDefinition routes) {
         String name = nameFor(entry, routes);
@@ -512,7 +573,12 @@ final class ContainerTable {
         return routes.withName(name);
     }
 
-    /** An application without endpoints leaves a route to another one that serves it. Its other routes stay closed. Empty if none is left. */
+    /**
+     * Returns a copy of {@code idle} without the routes that other applications now serve. Requests on the remaining
+     * routes stay blocked. Returns empty if no routes remain.
+     *
+     * @param idle an application without endpoints
+     */
     private Optional<ApplicationDefinition> unclaimed(ApplicationDefinition idle) {
         Application left = idle.application();
         for (Application other : applications.values().stream()
@@ -548,7 +614,10 @@ final class ContainerTable {
                 .at(Application.NO_PORT, endpoint(name, known.ownerCreated));
     }
 
-    /** With the age, load balancers keep an older container from replacing the protection of a newer one. */
+    /**
+     * Creates an endpoint that includes the container's creation time. Load balancers compare these times, so that an
+     * older container cannot override the access protection configured on a newer container.
+     */
     private static NamedEndpoint endpoint(String name, Instant created) {
         return NamedEndpoint.of(ContainerLabels.fitting(name, NamedEndpoint.MAX_NAME_CHARS), null)
                 .withCreated(created);

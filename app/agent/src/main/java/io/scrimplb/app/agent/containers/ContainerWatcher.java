@@ -43,23 +43,30 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the containers of an engine. An event only says which container to ask about, except that one that ends is withdrawn at once.
- * While the engine cannot be asked, everything stays as it was. Thread-safe; the state belongs to the worker, which never waits for the
- * engine.
+ * Watches the containers of an engine. An event normally just triggers an inspection of the container, but a container
+ * that is stopping is withdrawn immediately. While the engine is unreachable, the last known state is kept.
+ *
+ * <p>Thread-safe. The state is confined to a worker thread, which never blocks on the engine.
  */
 public final class ContainerWatcher implements AutoCloseable {
-    /** Between two comparisons with the list of Podman, which has no event for a container that is asked to stop. */
+    /** Interval for polling the container list of Podman, which sends no event when a container is told to stop. */
     private static final Duration TICK = Duration.ofSeconds(1);
 
-    /** Docker is compared at every so many ticks, in case an event was lost. */
+    /** Number of ticks between polls of Docker's container list, in case an event was lost. */
     private static final int DOCKER_TICKS = 30;
 
-    /** A process that announced nothing at first would withdraw the containers of its last run. */
+    /**
+     * Maximum time that startup waits for the first container list. Without this wait, a restarted process would
+     * announce no containers, and the load balancers would stop routing to containers that are still running.
+     */
     private static final Duration FIRST_RESULT = Duration.ofSeconds(10);
 
     private static final Backoff RECONNECT = Backoff.ofMillis(100, 2_000);
 
-    /** Between two attempts to reach a container that does not listen yet. Requests may wait for it. */
+    /**
+     * Delay between attempts to reach a container that is not listening yet. It is short because requests may be
+     * waiting.
+     */
     private static final Backoff SEARCH = Backoff.ofMillis(10, 80);
 
     private static final int MAX_INSPECTIONS = 8;
@@ -89,20 +96,22 @@ public final class ContainerWatcher implements AutoCloseable {
     private final CountDownLatch settled = new CountDownLatch(1);
     private volatile Map<String, List<String>> byApplication = Map.of();
 
-    // For the worker.
+    // Accessed only on the worker thread.
     private final ContainerTable table;
     private BiConsumer<List<ApplicationDefinition>, List<Problem>> consumer = (applications, problems) -> {};
     private CompletableFuture<?> subscription = CompletableFuture.completedFuture(null);
     private final Set<String> toInspect = new LinkedHashSet<>();
     private final Set<String> inspecting = new HashSet<>();
 
-    /** Those that have ended while the engine was asked about them. Its answer may be from before. */
+    /**
+     * Containers that stopped while an inspection request was in flight. The response may still show them as running.
+     */
     private final Set<String> overtaken = new HashSet<>();
 
-    /** Those that the engine has failed to describe, and why. */
+    /** Error messages for the containers that could not be inspected, keyed by container ID. */
     private final Map<String, String> undescribed = new TreeMap<>();
 
-    /** With the number of failed attempts. */
+    /** The ports being probed, each with its number of failed attempts. */
     private final Map<Port, Integer> searches = new HashMap<>();
 
     private List<?> published = List.of();
@@ -110,7 +119,10 @@ public final class ContainerWatcher implements AutoCloseable {
     private volatile Optional<Problem> outage = Optional.empty();
     private boolean listed;
 
-    /** Whether the containers of the first list are known. Until then, the engine's order of answers would decide who owns a name. */
+    /**
+     * Whether all containers found at startup have been inspected. No applications are published before then, so that a
+     * name conflict between two containers is not decided by which inspection finishes first.
+     */
     private boolean surveyed;
 
     private boolean listing;
@@ -128,9 +140,9 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Begins to follow the engine. Waits some seconds at most until its containers are known.
+     * Starts watching the engine, and waits up to several seconds for the initial container list.
      *
-     * @param changed gets the applications and the problems, one call at a time
+     * @param changed receives the applications and the problems; never called concurrently
      */
     public void start(BiConsumer<List<ApplicationDefinition>, List<Problem>> changed) {
         worker.execute(() -> {
@@ -145,12 +157,15 @@ public final class ContainerWatcher implements AutoCloseable {
         }
     }
 
-    /** The ids of the containers of an application, whether they run or not. The oldest comes first. */
+    /** Returns the IDs of an application's running and stopped containers, oldest first. */
     public List<String> containersOf(String application) {
         return byApplication.getOrDefault(application, List.of());
     }
 
-    /** Of the applications that share a container with this one, the first by name. Mostly it is the only one. */
+    /**
+     * Returns the alphabetically first application that shares a container with the given application. Usually this is
+     * the application itself.
+     */
     public String firstApplicationWithContainersOf(String application) {
         List<String> own = containersOf(application);
         return byApplication.entrySet().stream()
@@ -160,7 +175,7 @@ public final class ContainerWatcher implements AutoCloseable {
                 .orElse(application);
     }
 
-    /** Asks the engine about these containers now. */
+    /** Schedules an immediate inspection of the given containers. */
     public void refresh(List<String> ids) {
         worker.execute(() -> {
             toInspect.addAll(ids);
@@ -173,7 +188,7 @@ public final class ContainerWatcher implements AutoCloseable {
         return outage.isPresent();
     }
 
-    /** Starts and stops containers. */
+    /** Returns the client used to start and stop containers. */
     public EngineClient engine() {
         return engine;
     }
@@ -223,7 +238,10 @@ public final class ContainerWatcher implements AutoCloseable {
         update();
     }
 
-    /** A proxy in front of the socket may forbid this question. */
+    /**
+     * Fetches the engine's system information and then lists its containers. The containers are listed even if the
+     * first request fails, because a proxy in front of the engine's socket may forbid {@code /info}.
+     */
     private void describeEngine(boolean isPodman) {
         podman = isPodman;
         var unused = engine.get("/info")
@@ -250,7 +268,10 @@ public final class ContainerWatcher implements AutoCloseable {
         update();
     }
 
-    /** Asks about the containers that differ from the list of the engine, or about all after an outage. */
+    /**
+     * Fetches the container list and inspects the containers whose state has changed. After an outage, inspects all
+     * containers.
+     */
     private void list() {
         if (listing && listed) {
             return;
@@ -287,7 +308,8 @@ public final class ContainerWatcher implements AutoCloseable {
         }
         running.keySet().stream().filter(ID.asMatchPredicate()).forEach(toInspect::add);
         if (!listed && !surveyed) {
-            // A container that the engine is slow to describe must not hold up the others for longer.
+            // After a timeout, publish the containers inspected so far, so that one slow inspection cannot hold up all
+            // applications.
             worker.after(FIRST_RESULT, () -> {
                 surveyed = true;
                 update();
@@ -345,7 +367,10 @@ public final class ContainerWatcher implements AutoCloseable {
         settled.countDown();
     }
 
-    /** One question at a time for each container, so that an old answer cannot follow a newer one. */
+    /**
+     * Starts the pending inspections. Each container has at most one request in flight, so that responses cannot arrive
+     * out of order.
+     */
     private void inspect() {
         for (String id : listed ? List.copyOf(toInspect) : List.<String>of()) {
             if (inspecting.size() < MAX_INSPECTIONS && inspecting.add(id)) {
@@ -357,7 +382,10 @@ public final class ContainerWatcher implements AutoCloseable {
         }
     }
 
-    /** Empty if the container is gone. */
+    /**
+     * Parses an inspection response and looks up the container's image. The result is empty if the container no longer
+     * exists.
+     */
     private CompletableFuture<Optional<Description>> describe(JsonNode json) {
         if (json.isMissingNode()) {
             return CompletableFuture.completedFuture(Optional.empty());
@@ -366,7 +394,10 @@ public final class ContainerWatcher implements AutoCloseable {
         return imageOf(container).thenApply(image -> Optional.of(new Description(container, image)));
     }
 
-    /** Asks the engine only if the answer can matter, and is not known yet. */
+    /**
+     * Returns the description of a container's image. The engine is queried only if the description is needed and not
+     * cached.
+     */
     private CompletableFuture<Image> imageOf(Container container) {
         if (config.trustImages()
                 || container.image().isEmpty()
@@ -417,14 +448,24 @@ public final class ContainerWatcher implements AutoCloseable {
                         worker);
     }
 
-    /** An engine may publish a UDP port without a socket, so only a container in the network of this machine is looked up. */
+    /**
+     * Returns the first UDP address that the kernel's socket table does not show as closed. A port published on the
+     * host always qualifies, because the container engine may forward it without opening a socket.
+     */
     private static CompletableFuture<Optional<Way>> firstNotClosed(List<Way> ways) {
         return CompletableFuture.completedFuture(ways.stream()
                 .filter(way -> way.forwarded() || !SocketTable.isUdpPortClosed(way.address()))
                 .findFirst());
     }
 
-    /** @param reachable whether the container itself has refused a connection. A published port would then only be the worse way */
+    /**
+     * Probes the addresses in order and returns the first that accepts a connection.
+     *
+     * <p>If the container's own address refuses the connection, the network path works and the container just is not
+     * listening yet. Its published ports are then not tried.
+     *
+     * @param reachable whether an earlier address refused the connection in this way
+     */
     private CompletableFuture<Optional<Way>> firstOpen(List<Way> ways, boolean reachable) {
         if (ways.isEmpty() || (reachable && ways.get(0).forwarded())) {
             return CompletableFuture.completedFuture(Optional.empty());

@@ -14,11 +14,15 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * Reads a container without the labels and variables that it only inherits from its image, because anybody can publish an image. A label
- * counts as inherited if the image has it with the same value.
+ * Reads a container's labels and environment variables, ignoring any inherited from its image. Anybody can publish an
+ * image, so an image must not be able to choose the names and domains under which it is served. A label counts as
+ * inherited if the image has the same label with the same value.
  */
 final class InheritedLabels {
-    /** What an image may say about itself: how its program is reached and checked, and that it is not to be served. */
+    /**
+     * Matches the settings that are safe to inherit from an image: port, protocol, health check and opting out of being
+     * served.
+     */
     private static final Predicate<String> HARMLESS = Pattern.compile(
                     "scrimp\\.(port|application-port|health|health\\..*)=.*|(scrimp|traefik)\\.enable=false"
                             + "|traefik\\.http\\.services\\.[^.=]+\\.loadbalancer\\.server\\.(port|scheme)=.*|VIRTUAL_(PORT|PROTO)=.*",
@@ -26,8 +30,9 @@ final class InheritedLabels {
             .asMatchPredicate();
 
     /**
-     * The labels that are read to find out whether the image adds protection. The excluded ones could hide protection, because they
-     * disable the container or take precedence over the labels of other proxies.
+     * Selects the image labels that are parsed to find out whether the image configures access protection. It omits
+     * labels that could hide such settings from the parser. For example, {@code scrimp.enable=false} would make the
+     * parser ignore all other labels.
      */
     private static final Predicate<String> MAY_PROTECT = Pattern.compile(
                     "^(scrimp\\.(domains?|enable)\\b|com\\.docker\\.)")
@@ -40,7 +45,9 @@ final class InheritedLabels {
         String name = QuotedText.printable(container.name());
         ContainerLabels all = ContainerLabels.read(container, kinds);
         if (image.failure().isPresent() && !all.isEmpty()) {
-            // The routes may come from the image, so they are closed only if they may be protected.
+            // Do not serve the container: without inspecting its image, its own labels cannot be told from untrusted
+            // inherited ones. Also block its routes if the labels configure access protection, or are invalid and so
+            // might have been meant to.
             boolean closes = !all.problems().isEmpty() || !protection(all).isEmpty();
             return (closes ? all : ContainerLabels.NONE)
                     .refused(AgentProblem.IMAGE_NOT_INSPECTED.of(
@@ -54,7 +61,8 @@ final class InheritedLabels {
                 ? ContainerLabels.NONE
                 : ContainerLabels.read(keeping(container, image, HARMLESS), kinds);
         if (read.applications().isEmpty()) {
-            // The message about a missing label would puzzle somebody who sees that label on the container.
+            // If the container has no application only because its inherited labels were ignored, report that. A
+            // "missing label" error would confuse a user who can see the label on the container.
             return all.isEmpty() || (!read.isEmpty() && read.problems().equals(all.problems()))
                     ? read
                     : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(name));
@@ -68,8 +76,9 @@ final class InheritedLabels {
     /** @param kept selects the inherited labels and variables to keep, each given as {@code NAME=VALUE} */
     private static Container keeping(Container container, Image image, Predicate<String> kept) {
         Map<String, String> labels = keeping(container.labels(), image.labels(), kept);
-        // Compose also writes the project and service labels into the images that it builds. Its other labels appear
-        // only on containers, so they prove that Compose has created this one.
+        // Keep the project and service labels if Compose created the container. Compose also puts these two on images
+        // that it builds, so they can look inherited. Its other labels appear only on containers, so any of them proves
+        // that Compose created this one.
         boolean madeByCompose = keeping(container.labels(), image.labels(), any -> false).keySet().stream()
                 .anyMatch(
                         label -> label.startsWith(ContainerLabels.COMPOSE) && !ContainerLabels.SERVICE.contains(label));

@@ -17,18 +17,24 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Translates the labels of Traefik 2 and 3. It refuses every label that it does not know to be harmless. */
+/** Translates Traefik 2 and 3 labels. Any unsupported label is rejected unless it is known to be harmless. */
 final class TraefikLabels {
     private static final String PREFIX = "traefik.";
     private static final Pattern PART =
             Pattern.compile("traefik\\.http\\.(routers|services|middlewares)\\.([^.]+)\\.(.+)");
 
-    /** The usual names of ports 80 and 443. Another entry point may be one that only insiders reach. */
+    /**
+     * The conventional entry point names for ports 80 and 443. Any other entry point may be meant for internal access
+     * only.
+     */
     private static final Set<String> PUBLIC_ENTRY_POINTS = Set.of("web", "websecure", "web-secure", "http", "https");
 
     private static final Set<String> PLAIN_ENTRY_POINTS = Set.of("web", "http");
 
-    /** Keys of a router that do not decide who gets in. The load balancer has its own certificates, and the longest path wins. */
+    /**
+     * Router keys that do not affect access control and can be ignored. The load balancer manages its own certificates
+     * and always prefers the longest path.
+     */
     private static final Pattern HARMLESS =
             Pattern.compile("tls|tls\\.certresolver|tls\\.domains.*|priority|rulesyntax|observability\\..*");
 
@@ -42,7 +48,7 @@ final class TraefikLabels {
 
     private final Container container;
 
-    /** By kind, name and key, all in lower case. */
+    /** Label values indexed by kind, name and key, all three in lower case. */
     private final Map<String, Map<String, Map<String, String>>> parts = new HashMap<>();
 
     private final List<String> refusals = new ArrayList<>();
@@ -75,12 +81,13 @@ final class TraefikLabels {
         if (all("routers").isEmpty() && refusals.isEmpty()) {
             refusals.add("it has no label traefik.http.routers.NAME.rule");
         }
-        // Routers that differ only in their domains are one application. Often one is for http and one for https.
+        // Merge routers that differ only in their domains into one application. HTTP and HTTPS often have separate
+        // routers.
         Map<Map<String, String>, Set<String>> domains = new LinkedHashMap<>();
         Map<Map<String, String>, String> names = new HashMap<>();
         Set<TraefikRule> served = new HashSet<>();
         List<String> routers = new ArrayList<>(all("routers").keySet());
-        // One that redirects counts only if no other one has its rule.
+        // Process redirecting routers last, because they are used only if no other router has the same rule.
         routers.sort(Comparator.comparing(name -> keys("routers", name).containsKey("middlewares")));
         for (String name : routers) {
             Map<String, String> router = keys("routers", name);
@@ -115,7 +122,10 @@ final class TraefikLabels {
         return new Translation(applications, refusals);
     }
 
-    /** No request of such a router reaches the container. Its rule is often wider than that of the router for https. */
+    /**
+     * Returns whether a Traefik router does nothing but redirect HTTP to HTTPS. Such a router must not become a route
+     * to the container, because it often matches more requests than the HTTPS router does.
+     */
     private boolean onlyRedirects(Map<String, String> router) {
         return names(router.getOrDefault("middlewares", "")).stream().allMatch(this::redirectsToHttps)
                 && PLAIN_ENTRY_POINTS.containsAll(names(router.getOrDefault("entrypoints", "")))
@@ -135,7 +145,9 @@ final class TraefikLabels {
         }
     }
 
-    /** A load balancer with certificates does that by itself. */
+    /**
+     * Returns whether a middleware only redirects to HTTPS, which a load balancer with certificates does automatically.
+     */
     private boolean redirectsToHttps(String middleware) {
         Map<String, String> keys = new HashMap<>(keys("middlewares", middleware));
         keys.remove("redirectscheme.permanent");
@@ -143,7 +155,9 @@ final class TraefikLabels {
         return keys.equals(Map.of("redirectscheme.scheme", "https"));
     }
 
-    /** The labels for the service of a router. Without a port, Traefik takes the lowest one. */
+    /**
+     * Translates a router's service into Scrimp LB labels. As in Traefik, the port defaults to the lowest exposed port.
+     */
     private Map<String, String> service(String router, Map<String, String> keys) {
         Set<String> services = all("services").keySet();
         String written = keys.getOrDefault("service", "");
@@ -169,7 +183,10 @@ final class TraefikLabels {
         return labels;
     }
 
-    /** Of this container. A name with another provider keeps that, and so matches nothing. */
+    /**
+     * Parses a comma-separated list of names and strips the "&#64;docker" suffix. Other suffixes, such as "&#64;file",
+     * are kept, because those names are defined outside this container's labels.
+     */
     private static List<String> names(String list) {
         return Stream.of(list.toLowerCase(Locale.ROOT).split(",", -1))
                 .map(name -> name.strip().replaceFirst("@docker$", ""))

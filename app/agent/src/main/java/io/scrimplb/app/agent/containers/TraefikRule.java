@@ -9,12 +9,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A rule of a Traefik router that means every path on every domain.
+ * A Traefik router rule that matches every combination of the given domains and paths.
  *
- * @param paths {@code /} if the rule names none
+ * @param paths {@code /} if the rule specifies no path
  */
 record TraefikRule(Set<String> domains, Set<String> paths) {
-    /** Limits the work and the recursion. */
+    /** Maximum rule length. This and the following limits bound the parser's work and recursion depth. */
     private static final int MAX_CHARS = 4_096;
 
     private static final int MAX_DEPTH = 8;
@@ -23,10 +23,13 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
     private static final Pattern MATCHER = Pattern.compile("(Host|PathPrefix)\\(([^()]*)\\)");
     private static final Pattern ARGUMENT = Pattern.compile("([`\"])([^`\"{}*\\\\]+)\\1");
 
-    /** One alternative. A part that it does not name is empty. */
+    /** One alternative of a rule. An unspecified domain or path is the empty string. */
     private record Term(String domain, String path) {}
 
-    /** Empty if it has anything but {@code Host} and {@code PathPrefix}, or if routes cannot say the same. */
+    /**
+     * Parses a rule. Returns empty if it uses matchers other than {@code Host} and {@code PathPrefix}, or cannot be
+     * expressed as routes.
+     */
     static Optional<TraefikRule> parse(String rule) {
         Parser parser = new Parser(rule.replaceAll("\\s", ""));
         Set<Term> terms = rule.length() > MAX_CHARS ? Set.of() : parser.any(0);
@@ -41,7 +44,7 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
                 : Optional.empty();
     }
 
-    /** Each method returns the alternatives of what it has read. */
+    /** A recursive descent parser. Each parsing method returns the alternatives of the expression that it consumed. */
     private static final class Parser {
         private final String text;
         private int at;

@@ -5,13 +5,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the labels of another program mean.
+ * The result of translating another proxy's labels.
  *
- * @param applications each as our own labels without {@code scrimp.}, by what tells it from the others of its container
- * @param refusals what we cannot honour, one line each. The container is then not served, because that may protect it
+ * @param applications the equivalent labels, without the {@code scrimp.} prefix, for each application; keyed by a name
+ *     that is unique within the container
+ * @param refusals one line for each unsupported label. If there are any, the container is not served, because such a
+ *     label may restrict access to it
  */
 record Translation(Map<String, Map<String, String>> applications, List<String> refusals) {
-    /** The container has no such labels. */
+    /** The result for a container with no labels to translate. */
     static final Translation NONE = new Translation(Map.of(), List.of());
 
     static String refusal(String label, String value) {

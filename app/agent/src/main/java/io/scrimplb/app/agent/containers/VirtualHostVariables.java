@@ -14,10 +14,10 @@ final class VirtualHostVariables {
     private static final String MULTIPLE = "VIRTUAL_HOST_MULTIPORTS";
     private static final int DEFAULT_PORT = 80;
 
-    /** Asks clients for a certificate. */
+    /** The nginx-proxy label that enables client certificate verification. */
     private static final String VERIFY_CLIENT = "com.github.nginx-proxy.nginx-proxy.ssl_verify_client";
 
-    /** Those that are translated or refused. */
+    /** Names of the variables that are either translated or rejected. */
     static final Set<String> NAMES = Set.of(
             HOST,
             MULTIPLE,
@@ -51,7 +51,7 @@ final class VirtualHostVariables {
         return new Translation(Map.of("", labels), refusals);
     }
 
-    /** Empty if it cannot be honoured. */
+    /** Returns the labels equivalent to a variable, or empty if the variable is not supported. */
     private static Optional<Map<String, String>> translate(String name, String value) {
         return switch (name) {
             case HOST -> Optional.of(Map.of("domains", value));
@@ -70,7 +70,7 @@ final class VirtualHostVariables {
                     "HTTPS_METHOD=nohttp",
                     "EXTERNAL_HTTP_PORT=80",
                     "EXTERNAL_HTTPS_PORT=443" -> Optional.of(Map.of());
-            // nginx does not verify the certificate either.
+            // Skip verification of the container's certificate, as nginx-proxy does.
             case "VIRTUAL_PROTO=https" -> Optional.of(Map.of("protocol", "https", "backend-tls.insecure", "true"));
             case "VIRTUAL_PROTO=grpc" -> Optional.of(Map.of("protocol", "h2c"));
             case "HTTPS_METHOD=noredirect", "HTTPS_METHOD=nohttps" -> Optional.of(Map.of("plain-http", "true"));

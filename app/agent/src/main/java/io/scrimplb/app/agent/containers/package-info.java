@@ -1,10 +1,10 @@
 /**
- * Turns the containers of Docker or Podman into applications.
+ * Turns Docker or Podman containers into applications.
  *
- * <p>{@link io.scrimplb.app.agent.containers.ContainerWatcher} follows the engine and tries ports. {@link
+ * <p>{@link io.scrimplb.app.agent.containers.ContainerWatcher} watches the engine and probes ports. {@link
  * io.scrimplb.app.agent.containers.ContainerTable} decides what is announced, without I/O or a clock. {@link
- * io.scrimplb.app.agent.containers.ContainerLabels} reads the labels, and {@link io.scrimplb.app.agent.containers.ContainerNetworks} knows the ways to a
- * container.
+ * io.scrimplb.app.agent.containers.ContainerLabels} parses the labels, and {@link
+ * io.scrimplb.app.agent.containers.ContainerNetworks} finds the addresses at which a container can be reached.
  */
 @NullMarked
 package io.scrimplb.app.agent.containers;

@@ -11,26 +11,44 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** What deploys and sleep need from the member that announces the applications. No method may block. */
+/**
+ * The operations that the deploy and sleep logic needs from the member that announces the applications. Implementations
+ * must not block.
+ */
 public interface ApplicationHost {
-    /** The endpoints of each application as its definition has them, by name. */
+    /** Returns the endpoints as originally defined, keyed by application name. */
     Map<String, List<ApplicationDefinition>> defined();
 
-    /** Whether the endpoints of an application are containers. */
+    /** Returns whether the application's endpoints are containers. */
     boolean isInContainers(String application);
 
-    /** Changes what is announced. */
+    /**
+     * Applies an overlay to the application definitions and announces the result. The overlay holds the changes caused
+     * by deploying applications or putting them to sleep.
+     */
     void use(Overlay overlay);
 
-    /** An endpoint of the overlay with its port and address, whether it is announced or hidden. */
+    /**
+     * Returns the endpoint with its actual port and address, whether or not it is currently announced to the load
+     * balancers.
+     */
     Optional<Application> resolved(ApplicationDefinition endpoint);
 
-    /** As {@link io.scrimplb.app.routing.condition.ConditionReports#hold}. */
+    /**
+     * Tells the load balancers, for each application, whether to forward new requests or make them wait. See {@link
+     * io.scrimplb.app.routing.condition.ConditionReports#hold}.
+     */
     void hold(Map<String, HoldMode> modes, Set<String> failedToStart);
 
-    /** What the load balancers have answered since the last change of the holds. */
+    /**
+     * Returns the load balancers' reports of an application's waiting and in-flight requests. Only reports made since
+     * the last change through {@code hold} are included.
+     */
     FleetUsage usage(String application);
 
-    /** As {@link io.scrimplb.app.routing.health.ApplicationChecks#checkOnce}, wherever the endpoint listens. */
+    /**
+     * Runs one health check against whichever address the endpoint listens on. See {@link
+     * io.scrimplb.app.routing.health.ApplicationChecks#checkOnce}.
+     */
     CompletableFuture<CheckResult> check(Application endpoint, boolean strict);
 }

@@ -3,14 +3,14 @@ package io.scrimplb.app.agent.deploy;
 import io.scrimplb.membership.HoldMode;
 import java.time.Duration;
 
-/** A deploy that runs. Not thread-safe. */
+/** A deploy in progress. Not thread-safe. */
 interface Deploy {
-    /** Time for all load balancers to answer. */
+    /** How long to wait for all load balancers to respond. */
     Duration ANSWER = Duration.ofSeconds(20);
 
     DeployProgress progress();
 
-    /** Goes on as far as it can. Not called after its end. */
+    /** Advances the deploy as far as currently possible. Not called after the deploy has ended. */
     void step(long nowNanos);
 
     HoldMode mode();

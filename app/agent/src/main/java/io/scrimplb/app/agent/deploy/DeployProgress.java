@@ -11,9 +11,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a deploy tells its command, and whether that command is still there. Times are {@link System#nanoTime()}. Not thread-safe. */
+/**
+ * Tracks the progress that a deploy reports to the CLI, and whether the CLI is still running. Times are {@link
+ * System#nanoTime()} values. Not thread-safe.
+ */
 final class DeployProgress {
-    /** A deploy is abandoned if its command has not asked for so long, as after {@code kill -9}. */
+    /** A deploy is abandoned if the CLI has not polled for this long, for example after {@code kill -9}. */
     static final Duration LEASE = Duration.ofSeconds(10);
 
     private static final Logger log = LoggerFactory.getLogger(DeployProgress.class);
@@ -28,7 +31,7 @@ final class DeployProgress {
     private long stepNanos;
     private boolean aborted;
 
-    /** Null if no command has to renew it. */
+    /** When the CLI last polled this deploy, or null if the deploy does not depend on a polling CLI. */
     private @Nullable Long renewedNanos;
 
     DeployProgress(String application, long nowNanos) {
@@ -40,7 +43,10 @@ final class DeployProgress {
         return application;
     }
 
-    /** From the first call on, the deploy needs further ones. */
+    /**
+     * Records that the CLI is still running. After the first call, the deploy is abandoned unless this method is called
+     * regularly.
+     */
     void renew(long nowNanos) {
         renewedNanos = nowNanos;
     }
@@ -49,20 +55,23 @@ final class DeployProgress {
         aborted = true;
     }
 
-    /** Whether its command has been interrupted, or is gone. That is final. */
+    /**
+     * Returns whether the CLI that started the deploy was interrupted or has stopped polling. Once true, the result
+     * stays true.
+     */
     boolean isAbandoned(long nowNanos) {
         aborted |= renewedNanos != null && nowNanos - renewedNanos > LEASE.toNanos();
         return aborted;
     }
 
-    /** The next step begins. */
+    /** Starts the next step and resets the step timer. */
     void next(State next, long nowNanos) {
         state = next;
         stepNanos = nowNanos;
         detail = "";
     }
 
-    /** Whether the present step has taken this long. */
+    /** Returns whether the current step has been running for at least {@code limit}. */
     boolean hasTaken(Duration limit, long nowNanos) {
         return nowNanos - stepNanos >= limit.toNanos();
     }
@@ -82,7 +91,7 @@ final class DeployProgress {
         detail = what;
     }
 
-    /** Says who may still send requests without knowing of the deploy. */
+    /** Warns about unreachable load balancers, which may still send requests because they are unaware of the deploy. */
     void warnOfUnreachable(FleetUsage usage) {
         if (!usage.unreachable().isEmpty()) {
             warn(String.join(", ", usage.unreachable())
@@ -104,19 +113,19 @@ final class DeployProgress {
         return new DeployStatus(id, state, detail, List.copyOf(lines), List.copyOf(warnings));
     }
 
-    /** Completed by {@link #publish}. */
+    /** Returns a future for the final status, which {@link #publish} completes. */
     CompletableFuture<DeployStatus> result() {
         return ended;
     }
 
-    /** Call it when the last step is in force. */
+    /** Completes the result if the deploy has ended. Call this after the latest step has taken effect. */
     void publish() {
         if (hasEnded()) {
             ended.complete(status());
         }
     }
 
-    /** Why the answers are not complete. */
+    /** Returns a message that explains which load balancer responses are missing. */
     static String silence(FleetUsage usage) {
         return usage.unanswered().isEmpty()
                 ? "this machine is not connected to any load balancer"

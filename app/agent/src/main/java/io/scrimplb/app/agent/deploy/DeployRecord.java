@@ -13,11 +13,12 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Where an application serves after its deploys. It counts only while the definition has the targets that it had at the time.
+ * Records the target to which an application was deployed. The record applies only as long as the targets in the
+ * application's definition are unchanged.
  *
- * @param definedTargets as {@link Release#targets} of the definition
- * @param definedVersion of the definition; empty for none
- * @param previous what served before the current release, for a roll-back
+ * @param definedTargets the targets in the definition, formatted by {@link Release#targets}
+ * @param definedVersion the version in the definition, or empty if there is none
+ * @param previous the preceding release, kept for a rollback
  */
 record DeployRecord(
         String definedTargets,
@@ -28,14 +29,17 @@ record DeployRecord(
     /** A release that gets a share of the clients. */
     record Canary(@JsonUnwrapped Release release, int percent) {}
 
-    /** For an application that was never deployed. */
+    /** Returns the initial record for an application that has never been deployed. */
     static DeployRecord of(List<ApplicationDefinition> defined) {
         Release release = Release.of(defined);
         return new DeployRecord(
                 Release.targets(defined), release.version(), release, Optional.empty(), Optional.empty());
     }
 
-    /** What is left of it with this definition. An edit of the targets ends it, and an edit of the version renames the current release. */
+    /**
+     * Returns this record adjusted to the current definition. Returns empty if the targets were edited. If the version
+     * was edited, the current release takes the new version.
+     */
     Optional<DeployRecord> following(List<ApplicationDefinition> defined) {
         if (!Release.targets(defined).equals(definedTargets)) {
             return Optional.empty();
@@ -47,7 +51,7 @@ record DeployRecord(
                         : new DeployRecord(definedTargets, version, current.withVersion(version), previous, canary));
     }
 
-    /** Whether some or all requests go to another target than that of the definition. */
+    /** Returns whether any requests go to a target other than the defined target. */
     boolean overridesTarget() {
         return !current.target().equals(Release.AS_DEFINED) || canary.isPresent();
     }
@@ -57,7 +61,11 @@ record DeployRecord(
                 definedTargets, definedVersion, current, previous, Optional.of(new Canary(release, percent)));
     }
 
-    /** @param back whether it is a roll-back, which cannot be rolled back itself */
+    /**
+     * Returns a copy in which only the given release serves.
+     *
+     * @param back whether this is a rollback, which cannot itself be rolled back
+     */
     DeployRecord withOnly(Release release, boolean back) {
         Optional<Release> before = release.target().equals(current.target())
                 ? previous
@@ -65,7 +73,7 @@ record DeployRecord(
         return new DeployRecord(definedTargets, definedVersion, release, before, Optional.empty());
     }
 
-    /** The endpoints to announce. */
+    /** Returns the endpoints to announce. */
     List<ApplicationDefinition> endpoints(List<ApplicationDefinition> defined) {
         List<ApplicationDefinition> all = new ArrayList<>(current.endpoints(defined));
         canary.ifPresent(trial -> trial.release()
@@ -75,7 +83,10 @@ record DeployRecord(
         return all;
     }
 
-    /** It has to serve beside the current version, whether the two look compatible or not. */
+    /**
+     * Returns a copy of the application with canary rollout settings. It turns off {@code rollout.gate}, which
+     * withholds requests from a version that looks incompatible. A canary must always get its share of requests.
+     */
     private static Application asCanary(Application application, int percent) {
         ApplicationOptions options = application.options();
         JsonTrees json = new JsonTrees();
@@ -90,7 +101,7 @@ record DeployRecord(
         }
     }
 
-    /** Announced settings have no other characters. */
+    /** Escapes non-ASCII characters, which are not allowed in announced settings. */
     private static String ascii(String json) {
         StringBuilder text = new StringBuilder(json.length());
         json.chars().forEach(c -> text.append(c < 0x7f ? String.valueOf((char) c) : String.format("\\u%04x", c)));

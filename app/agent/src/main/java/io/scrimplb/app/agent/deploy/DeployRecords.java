@@ -16,22 +16,22 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The {@link DeployRecord} of each application, and the file that keeps them. Not thread-safe. */
+/** Holds the {@link DeployRecord} of each application and persists the records in a file. Not thread-safe. */
 final class DeployRecords {
     private static final Logger log = LoggerFactory.getLogger(DeployRecords.class);
 
     private final Optional<SavedState> file;
     private final Map<String, DeployRecord> records = new TreeMap<>();
 
-    /** The applications that had a definition at the last look. */
+    /** The applications that were defined at the last call to {@code follow}. */
     private Set<String> present = Set.of();
 
-    /** @param file empty if this process keeps nothing */
+    /** @param file the state file, or empty if this process persists no state */
     DeployRecords(Optional<SavedState> file) {
         this.file = file;
     }
 
-    /** Reads what an earlier run has saved. Blocks. */
+    /** Loads the records saved by an earlier run. Blocks on file I/O. */
     void read() {
         file.flatMap(saved -> saved.read(DeployRecords::parse)).ifPresent(records::putAll);
     }
@@ -46,21 +46,32 @@ final class DeployRecords {
                 .orElseGet(() -> DeployRecord.of(defined));
     }
 
-    /** @return why it is not on disk; empty if it is */
+    /**
+     * Stores and saves a record.
+     *
+     * @return a future with the error message if saving fails, or empty on success
+     */
     CompletableFuture<Optional<String>> put(String application, DeployRecord record) {
         records.put(application, record);
         return save();
     }
 
-    /** @return as for {@link #put} */
+    /**
+     * Removes a record.
+     *
+     * @return a future with the error message if saving fails, or empty on success
+     */
     CompletableFuture<Optional<String>> remove(String application) {
         records.remove(application);
         return save();
     }
 
     /**
-     * Lets edits of the definitions win. The record of an application ends when that is removed. It stays if the application was missing
-     * from the start, because its file may only have a mistake.
+     * Updates the deploy records after the application definitions have changed. An edited definition overrides earlier
+     * deploys.
+     *
+     * <p>A record is deleted when its application is removed. It is kept if the application has not been seen since
+     * startup, because the definition file may merely contain an error.
      */
     void follow(Map<String, List<ApplicationDefinition>> definitions) {
         Map<String, DeployRecord> before = all();

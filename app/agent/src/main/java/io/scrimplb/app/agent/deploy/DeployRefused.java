@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
-/** A deploy cannot begin or go on. The message is one line for people. */
+/** Thrown when a deploy cannot start or continue. The message is a single line for the user. */
 public final class DeployRefused extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -19,7 +19,7 @@ public final class DeployRefused extends Exception {
         return new DeployRefused(message, true);
     }
 
-    /** Whether there is no such application or deploy here. */
+    /** Returns true if the application or deploy does not exist in this process. */
     public boolean isUnknown() {
         return unknown;
     }

@@ -6,14 +6,14 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * What a person wants deployed.
+ * The parameters of a deploy.
  *
- * @param target where the application moves, as {@link io.scrimplb.app.core.config.ApplicationTarget#parse} returns it; empty if a command
- *     restarts it
- * @param version of the application at the target; empty to keep the present one
- * @param canary percent of the clients for the target; empty for all
- * @param timeout for the application to become healthy, and for the command
- * @param drainTimeout for the requests in flight
+ * @param target the new target, as returned by {@link io.scrimplb.app.core.config.ApplicationTarget#parse}; empty if a
+ *     command restarts the application
+ * @param version the version at the new target; empty to keep the current version
+ * @param canary the percentage of clients to send to the target; empty for all clients
+ * @param timeout the time allowed for the command, and again for the application to become healthy
+ * @param drainTimeout how long to wait for requests in flight
  * @param awaitsStreams whether that wait includes WebSockets and other streams to the old target
  */
 public record DeployRequest(
@@ -23,7 +23,10 @@ public record DeployRequest(
         Duration timeout,
         Duration drainTimeout,
         boolean awaitsStreams) {
-    /** As long as requests can be held. */
+    /**
+     * The default deploy timeout. It equals the longest time for which a load balancer lets requests wait while an
+     * application restarts.
+     */
     public static final Duration TIMEOUT = QueueSpec.MAX_HOLD;
 
     public static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);

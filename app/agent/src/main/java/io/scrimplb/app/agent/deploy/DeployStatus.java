@@ -4,12 +4,12 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 
 /**
- * How far a deploy has come. The admin API returns it in this form.
+ * The progress of a deploy, as returned by the admin API.
  *
- * @param id tells it from other deploys of the application
- * @param lines what has happened, for people. The last one of a deploy that has ended is its result
- * @param detail what it waits for at the moment; may be empty
- * @param warnings the lines that must not be overlooked
+ * @param id distinguishes this deploy from other deploys of the application
+ * @param lines progress messages for the user. Once the deploy has ended, the last line states the result
+ * @param detail what the deploy is currently waiting for; may be empty
+ * @param warnings the subset of {@code lines} that are warnings
  */
 public record DeployStatus(
         String id,
@@ -20,7 +20,7 @@ public record DeployStatus(
 
     public enum State {
         WORKING,
-        /** The requests are held, so the command may run. */
+        /** The load balancers are queueing new requests instead of forwarding them, so the restart command may run. */
         HOLDING,
         DONE,
         FAILED

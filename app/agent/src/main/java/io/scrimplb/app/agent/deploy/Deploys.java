@@ -29,14 +29,20 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Runs the deploys and the sleep of this machine's applications on one worker, which has no thread while there is neither. Thread-safe. */
+/**
+ * Runs deploys and puts idle applications to sleep. All work runs on one worker, which uses no thread while neither
+ * feature is in use. Thread-safe.
+ */
 public final class Deploys implements Feature, MembershipEvents {
-    /** Between two steps while somebody waits. */
+    /** Interval between steps while a deploy or a sleep transition is in progress. */
     private static final Duration BUSY_PAUSE = Duration.ofMillis(10);
 
     private static final Duration IDLE_PAUSE = Duration.ofSeconds(1);
 
-    /** For a promotion or a roll-back. Its target runs already, and its command waits for one answer. */
+    /**
+     * Parameters for a promotion or rollback. The timeouts are short, because the target is already running and the CLI
+     * waits for a single response.
+     */
     private static final DeployRequest DECISION = new DeployRequest(
             Optional.empty(),
             Optional.empty(),
@@ -57,19 +63,19 @@ public final class Deploys implements Feature, MembershipEvents {
 
     private volatile Set<String> deploying = Set.of();
 
-    // For the worker.
+    // Accessed only on the worker thread.
     private final DeployRecords records;
     private final Sleepers sleepers;
 
-    /** The last deploy of each application. It stays after its end, because its command asks for the result. */
+    /** The latest deploy of each application. Finished deploys are kept so that the CLI can fetch the result. */
     private final Map<String, Deploy> deploys = new HashMap<>();
 
     private Map<String, List<ApplicationDefinition>> followed = Map.of();
     private Worker.Scheduled next = Worker.Scheduled.NONE;
 
     /**
-     * @param file keeps where applications were deployed to; empty if this process keeps nothing
-     * @param nanoTime as {@link System#nanoTime}
+     * @param file stores the deployed targets; empty if this process persists no state
+     * @param nanoTime a time source equivalent to {@link System#nanoTime}
      */
     public Deploys(
             ApplicationHost host,
@@ -84,7 +90,7 @@ public final class Deploys implements Feature, MembershipEvents {
         this.sleepers = new Sleepers(host, services);
     }
 
-    /** Reads the deploys of earlier runs. Has to come before the first announcement. */
+    /** Loads the deploys of earlier runs. Must be called before the first announcement. */
     @Override
     public void open(FeatureContext context) {
         context.addListener(this);
@@ -100,7 +106,7 @@ public final class Deploys implements Feature, MembershipEvents {
         definitionsChanged();
     }
 
-    /** The definitions may have changed. */
+    /** Called when the application definitions may have changed. */
     public void definitionsChanged() {
         if (active
                 || host.defined().values().stream()
@@ -123,17 +129,20 @@ public final class Deploys implements Feature, MembershipEvents {
         }
     }
 
-    /** Names of the applications of this machine. */
+    /** Returns the names of the applications on this machine. */
     public Set<String> applications() {
         return host.defined().keySet();
     }
 
-    /** Names of the applications with a deploy that has not ended. */
+    /** Returns the names of the applications with a deploy in progress. */
     public Set<String> deploying() {
         return deploying;
     }
 
-    /** Begins a deploy, which its command has to {@link #renew}. Like the next methods, it fails with {@link DeployRefused}. */
+    /**
+     * Starts a deploy, which the caller must keep alive with {@link #renew}. As with the other deploy operations, the
+     * future fails with {@link DeployRefused} if the request is rejected.
+     */
     public CompletableFuture<DeployStatus> begin(String application, DeployRequest request) {
         return worker.submit(() -> {
             long now = nanoTime.getAsLong();
@@ -208,9 +217,10 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Makes an application serve only from the target in its definition, as an edit of that target does.
+     * Discards the target that a deploy has set for an application. The application then uses only the target in its
+     * definition. Editing the target in the definition has the same effect.
      *
-     * @return what a person should know, one line each; empty if no deploy had moved the application
+     * @return one-line notes for the user; empty if no deploy had changed the target
      */
     public CompletableFuture<List<String>> returnToDefinition(String application) {
         CompletableFuture<List<String>> unchanged = CompletableFuture.completedFuture(List.of());
@@ -231,18 +241,18 @@ public final class Deploys implements Feature, MembershipEvents {
                 .thenCompose(notes -> notes);
     }
 
-    /** What the command of a deploy has to say. */
+    /** The status that the CLI reports when it renews a deploy. */
     public enum Signal {
-        /** It is still there. */
+        /** The CLI is still running. */
         ALIVE,
-        /** The program that restarts the application has ended. */
+        /** The restart command has exited successfully. */
         SUCCEEDED,
         FAILED,
-        /** It is being interrupted. */
+        /** The CLI was interrupted. */
         ABORTED
     }
 
-    /** Keeps a deploy going, and returns how far it has come. */
+    /** Renews the lease of a deploy and returns its status. */
     public CompletableFuture<DeployStatus> renew(String application, String id, Signal signal) {
         return worker.submit(() -> {
             Deploy deploy = deploys.get(application);
@@ -261,12 +271,12 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Ends the canary of an application, or undoes its last deploy.
+     * Promotes or rolls back an application's canary, or undoes its last deploy.
      *
-     * @param promote whether the canary stays; else what served before does
-     * @param version the one that is promoted or rolled back; empty for whichever it is
-     * @param dryRun whether only to say what would happen
-     * @return completed at the end
+     * @param promote true to keep the canary, false to return to the previous release
+     * @param version the version to promote or roll back; empty for the latest deployed version
+     * @param dryRun whether to only report what would happen
+     * @return a future that completes when the operation has finished
      */
     public CompletableFuture<DeployStatus> decide(
             String application, boolean promote, Optional<String> version, boolean dryRun) {
@@ -315,7 +325,8 @@ public final class Deploys implements Feature, MembershipEvents {
     private DeployProgress run(Deploy deploy) {
         deploys.put(deploy.progress().application(), deploy);
         follow(nanoTime.getAsLong());
-        // Its first step needs the answers to its own mode.
+        // Tell the load balancers about the deploy now, because the deploy's first step needs the usage reports that
+        // they send in response.
         publish(nanoTime.getAsLong());
         return deploy.progress();
     }
@@ -324,7 +335,7 @@ public final class Deploys implements Feature, MembershipEvents {
         return deploys.values().stream().filter(deploy -> !deploy.progress().hasEnded());
     }
 
-    /** The records of the applications that are defined and have a canary, by name. */
+    /** Returns the records of all defined applications that have a canary, keyed by name. */
     private Map<String, DeployRecord> canaries() {
         Map<String, DeployRecord> all = new HashMap<>(records.all());
         all.entrySet().removeIf(entry -> entry.getValue().canary().isEmpty() || !followed.containsKey(entry.getKey()));
@@ -361,7 +372,10 @@ public final class Deploys implements Feature, MembershipEvents {
         }
     }
 
-    /** Withdraws the loser if a canary was promoted or rolled back at a load balancer. */
+    /**
+     * Checks whether a canary was promoted or rolled back on a load balancer. If so, stops announcing the release that
+     * is no longer needed: the old release after a promotion, or the canary after a rollback.
+     */
     private void followDecision(String name, DeployRecord record, long now) {
         Deploy last = deploys.get(name);
         if (last != null && (!last.progress().hasEnded() || !last.progress().hasTaken(IDLE_PAUSE, now))) {
@@ -389,7 +403,10 @@ public final class Deploys implements Feature, MembershipEvents {
         }
     }
 
-    /** Tells the load balancers what the deploys and the sleepers need, and plans the next step. */
+    /**
+     * Publishes the current state of deploys and sleeping applications. The load balancers learn which endpoints to use
+     * and for which applications to hold requests. Also schedules the next step.
+     */
     private void publish(long now) {
         Map<String, HoldMode> modes = new HashMap<>();
         Map<String, Overlay.Extras> extras = new HashMap<>();
@@ -416,7 +433,10 @@ public final class Deploys implements Feature, MembershipEvents {
         deploys.values().forEach(deploy -> deploy.progress().publish());
     }
 
-    /** Ends the holds. The load balancers know the stopped applications from the announcement. */
+    /**
+     * Tells the load balancers to stop queueing requests for applications that this process is deploying or has put to
+     * sleep. Stopped applications remain announced as stopped.
+     */
     @Override
     public void leave() {
         worker.close(IDLE_PAUSE);

@@ -13,10 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks endpoints one after the other until each has passed once. Not thread-safe. */
 final class HealthWait {
-    /** After a refused connection, which costs nothing. */
+    /** Retry delay after a refused connection. It is short because such an attempt is cheap. */
     private static final long REFUSED_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** After a bad answer, which costs the application some work. */
+    /**
+     * Retry delay after a failed check. It is longer than the delay after a refused connection, because each check puts
+     * load on the application.
+     */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private record Check(Application endpoint, CompletableFuture<CheckResult> result) {}
@@ -28,13 +31,16 @@ final class HealthWait {
     private @Nullable Long nextNanos;
     private String reason = "it has no address";
 
-    /** @param strict as in {@link ApplicationHost#check} */
+    /** @param strict passed to {@link ApplicationHost#check} */
     HealthWait(ApplicationHost host, boolean strict) {
         this.host = host;
         this.strict = strict;
     }
 
-    /** Goes on, and returns whether all endpoints with an address have passed. There has to be one. */
+    /**
+     * Advances the checks, and returns whether all endpoints that have an address have passed. Returns false if no
+     * endpoint has an address.
+     */
     boolean hasPassed(List<ApplicationDefinition> endpoints, long nowNanos) {
         List<Application> all = endpoints.stream()
                 .flatMap(one -> host.resolved(one).stream())
@@ -42,7 +48,8 @@ final class HealthWait {
                 .toList();
         Check last = running;
         if (last != null && !all.contains(last.endpoint())) {
-            // Nothing answers at the address of a container that is gone.
+            // The endpoint being checked has been removed. Do not wait for the result, because the address of a removed
+            // container will never respond.
             running = null;
         } else if (last != null) {
             CheckResult result = last.result().getNow(null);
@@ -66,7 +73,7 @@ final class HealthWait {
         return open.isEmpty() && !all.isEmpty();
     }
 
-    /** Why the last check has failed. */
+    /** Returns the reason why the last check failed. */
     String reason() {
         return reason;
     }

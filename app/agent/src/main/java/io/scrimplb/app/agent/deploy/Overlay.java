@@ -13,20 +13,23 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** How deploys and sleep change the applications that are defined. Immutable. */
+/** The changes that deploys and sleep apply on top of the application definitions. Immutable. */
 public final class Overlay {
-    /** Before anything is known. Applications that may sleep count as stopped. */
+    /** The initial overlay, which treats all applications that may sleep as stopped. */
     public static final Overlay NONE = new Overlay(Map.of(), Map.of(), Set.of(), Set.of());
 
-    /** For a stopped application without a port of its own: that of the discard service (RFC 863). No request goes there. */
+    /**
+     * Placeholder port for a stopped application that has no port of its own. This is the discard port (RFC 863), and
+     * no requests are sent to it.
+     */
     private static final int UNUSED_PORT = 9;
 
     /**
-     * What a deploy needs while it runs.
+     * Additional endpoints that a deploy needs while it is running.
      *
-     * @param standby endpoints to announce besides the others
-     * @param hidden as in {@link Result}
-     * @param kept stands for the application while that has no endpoint
+     * @param standby endpoints to announce in addition to the regular endpoints
+     * @param hidden see {@link Result}
+     * @param kept a placeholder to announce while the application has no endpoint
      */
     record Extras(
             List<ApplicationDefinition> standby,
@@ -35,7 +38,10 @@ public final class Overlay {
         static final Extras NONE = new Extras(List.of(), List.of(), Optional.empty());
     }
 
-    /** @param hidden endpoints that are not announced, but can be reached: they are checked, or finish their requests */
+    /**
+     * @param hidden endpoints that are not announced but must stay reachable, either for health checks or to finish
+     *     their requests
+     */
     public record Result(List<ApplicationDefinition> announced, List<ApplicationDefinition> hidden) {}
 
     private final Map<String, DeployRecord> records;
@@ -44,8 +50,8 @@ public final class Overlay {
     private final Set<String> starting;
 
     /**
-     * @param awake those that may sleep, and serve now
-     * @param starting those that may sleep, and are checked now
+     * @param awake the sleep-enabled applications that are currently serving
+     * @param starting the sleep-enabled applications that are waiting to pass a health check
      */
     Overlay(Map<String, DeployRecord> records, Map<String, Extras> extras, Set<String> awake, Set<String> starting) {
         this.records = records;
@@ -54,7 +60,7 @@ public final class Overlay {
         this.starting = starting;
     }
 
-    /** How an application sleeps; empty unless all its endpoints say the same. */
+    /** Returns an application's sleep settings, or empty unless all of its endpoints have the same settings. */
     static Optional<SleepConfig> sleepOf(List<ApplicationDefinition> endpoints) {
         return endpoints
                 .get(0)
@@ -62,7 +68,10 @@ public final class Overlay {
                 .filter(first -> endpoints.stream().allMatch(one -> one.sleep().equals(Optional.of(first))));
     }
 
-    /** Whether there is something to connect to. A stopped container has nothing, nor has an application that a filter answers. */
+    /**
+     * Returns whether the endpoint has an address to connect to. This is false for a stopped container, and for an
+     * application whose requests are all answered by a filter.
+     */
     static boolean hasAddress(ApplicationDefinition endpoint) {
         return endpoint.application().hasPort() || endpoint.local().isPresent();
     }
@@ -101,14 +110,19 @@ public final class Overlay {
     }
 
     /**
-     * Returns the placeholder for an endpoint that has been stopped. Only a port of this machine is kept, because the
-     * address of a stopped container may soon belong to another container. The options are kept because they name the
-     * index files and the fallback, whose protection also applies to requests that wait for the endpoint.
+     * Returns the placeholder to announce for a stopped endpoint.
+     *
+     * <p>An ordinary local endpoint keeps its port. A container gets a dummy port, because its old address may soon
+     * belong to another container.
+     *
+     * <p>The placeholder keeps the names of the index and fallback files, so that access rules for those files also
+     * apply to requests that arrive while the endpoint is stopped.
      */
     private static ApplicationDefinition stopped(ApplicationDefinition endpoint) {
         Application application = endpoint.application();
         boolean ownPort = application.endpoint() == null && application.hasPort();
-        // The creation time tells the load balancers that the placeholder stands for a container.
+        // Keep the creation time. Only containers have one, so the load balancers use it to recognize a stopped
+        // container.
         long createdMillis =
                 application.endpoint() == null ? 0 : application.endpoint().createdMillis();
         Application placeholder = application.at(

@@ -8,10 +8,11 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What a deploy has put in the place of an application's definition.
+ * A deployed target and version, which override the application's definition.
  *
- * @param target as {@link ApplicationTarget#parse} returns it; {@link #AS_DEFINED} for the endpoints of the definition
- * @param version empty for none
+ * @param target a target as returned by {@link ApplicationTarget#parse}, or {@link #AS_DEFINED} to use the defined
+ *     endpoints
+ * @param version the version, or empty if there is none
  */
 record Release(String target, String version) {
     static final String AS_DEFINED = "";
@@ -20,19 +21,19 @@ record Release(String target, String version) {
         target = target.equals(AS_DEFINED) ? target : ApplicationTarget.parse(target);
     }
 
-    /** The endpoints of the definition, with their version. */
+    /** Returns the release that uses the endpoints and version from the definition. */
     static Release of(List<ApplicationDefinition> defined) {
         return new Release(
                 AS_DEFINED,
                 Objects.requireNonNullElse(defined.get(0).application().version(), ""));
     }
 
-    /** The targets of some endpoints as one text. */
+    /** Returns the targets of the endpoints as a sorted, comma-separated list. */
     static String targets(List<ApplicationDefinition> endpoints) {
         return endpoints.stream().map(ApplicationTarget::of).sorted().collect(Collectors.joining(", "));
     }
 
-    /** The same for a sentence. */
+    /** Formats the targets of the endpoints for use in a message, such as "port 3000". */
     static String label(List<ApplicationDefinition> endpoints) {
         String targets = targets(endpoints);
         return targets.matches("[0-9]+") ? "port " + targets : targets;
@@ -42,7 +43,7 @@ record Release(String target, String version) {
         return new Release(target, other);
     }
 
-    /** @throws IllegalArgumentException if the target does not fit the definition */
+    /** @throws IllegalArgumentException if the target is incompatible with the definition */
     List<ApplicationDefinition> endpoints(List<ApplicationDefinition> defined) {
         if (equals(of(defined))) {
             return defined;

@@ -11,9 +11,15 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/** Holds the requests of an application while a command restarts it. Each step has a time limit, so the hold always ends. Not thread-safe. */
+/**
+ * A deploy in which the load balancers queue an application's requests while a command restarts the application. Each
+ * step has a time limit, so requests never stay queued indefinitely. Not thread-safe.
+ */
 final class RestartDeploy implements Deploy {
-    /** Time to become healthy after a command that has failed or was interrupted. It may have begun the restart. */
+    /**
+     * How long to wait for the application to become healthy after the restart command fails or is interrupted. The
+     * command may already have begun restarting the application.
+     */
     static final Duration RECOVERY = Duration.ofSeconds(10);
 
     private enum Phase {
@@ -63,18 +69,20 @@ final class RestartDeploy implements Deploy {
         return phase == Phase.RELEASING ? HoldMode.SWITCH : HoldMode.PAUSE;
     }
 
-    /** The command may delete a container before it makes the next one. */
+    /**
+     * Keeps the application announced, because the command may delete its container before creating the replacement.
+     */
     @Override
     public Overlay.Extras extras() {
         return new Overlay.Extras(List.of(), List.of(), Optional.of(template));
     }
 
-    /** Whether nothing else may start or stop the application now. */
+    /** Returns whether this deploy currently needs exclusive control over starting and stopping the application. */
     boolean needsItAlone() {
         return phase == Phase.DRAINING || phase == Phase.RUNNING;
     }
 
-    /** The command has ended. Does nothing the second time. */
+    /** Called when the restart command has exited. Repeated calls have no effect. */
     void commandEnded(boolean succeeded, long nowNanos) {
         if (phase == Phase.RUNNING && !progress.hasEnded()) {
             progress.say("waiting until " + name + " is healthy");

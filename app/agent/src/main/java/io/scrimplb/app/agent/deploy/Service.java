@@ -4,23 +4,29 @@ import io.scrimplb.app.model.application.SleepConfig;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What runs an application that may sleep. No method blocks. A result fails with an exception whose message is one line for people. */
+/**
+ * Starts and stops an application that may sleep. No method blocks. On failure, a future completes with an exception
+ * that has a one-line message for the user.
+ */
 public interface Service {
-    /** The same for all applications that it runs. */
+    /** Returns the service name, which is identical for all applications that this service runs. */
     String name();
 
-    /** Completed when it has been started, or if it runs already. It may not answer yet. */
+    /**
+     * Starts the service unless it is already running. The application may not be responding yet when the future
+     * completes.
+     */
     CompletableFuture<?> start();
 
-    /** Completed when it has ended. */
+    /** Stops the service. The future completes when the service has exited. */
     CompletableFuture<?> stop();
 
     CompletableFuture<Boolean> isRunning();
 
-    /** Finds the service of an application. Only the definitions of this machine say what that is. */
+    /** Finds the service that runs an application, based only on definitions from this machine. */
     @FunctionalInterface
     interface Finder {
-        /** Empty if its definition has just gone. */
+        /** Returns the application's service, or empty if its definition has just been removed. */
         Optional<Service> of(String application, SleepConfig sleep);
     }
 }

@@ -25,27 +25,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops one {@link Service} when its applications are idle at all load balancers, and starts it when requests wait. It holds the requests
- * before it stops anything, and goes on only if every load balancer still has none then. Times are {@link System#nanoTime()}. Not
- * thread-safe.
+ * Stops a {@link Service} when its applications are idle on all load balancers, and starts it when requests are
+ * waiting. Before stopping the service, it holds new requests and confirms that every load balancer is still idle.
+ * Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 final class Sleeper {
-    /** Time to start and become healthy. Less than requests wait, so that they learn of the failure. */
+    /**
+     * Time allowed for the service to start and become healthy. It expires before queued requests time out, so that
+     * clients are told that the start failed instead of just getting a timeout.
+     */
     static final Duration START_LIMIT = Duration.ofSeconds(50);
 
-    /** Time to become healthy if somebody else has started it. It then gets requests anyway, as any application does. */
+    /**
+     * How long to wait for an externally started service to become healthy. After that, it receives requests anyway,
+     * like any other application.
+     */
     private static final Duration WARM_LIMIT = Duration.ofSeconds(10);
 
-    /** Time for the load balancers to confirm a hold. */
+    /**
+     * Before an idle service is stopped, the load balancers must confirm that they are queueing new requests for it. If
+     * they do not confirm within this time, the service keeps running.
+     */
     private static final Duration DOZE_LIMIT = Duration.ofSeconds(5);
 
-    /** Between two looks whether somebody else has started or stopped it. */
+    /** Polling interval for detecting that the service was started or stopped externally. */
     private static final Duration LOOK_PAUSE = Duration.ofSeconds(30);
 
-    /** The same while it starts, or while requests wait although it should be awake. */
+    /**
+     * The shorter of the two intervals for polling whether the service is running. It is used while the service is
+     * starting, and when queued requests suggest that a running service has stopped.
+     */
     private static final Duration SHORT_LOOK_PAUSE = Duration.ofSeconds(1);
 
-    /** After a start or a stop that has failed. */
+    /** Retry delay after a failed start or stop. */
     private static final Backoff RETRY = Backoff.ofMillis(5_000, 300_000);
 
     private static final Logger log = LoggerFactory.getLogger(Sleeper.class);
@@ -67,7 +79,10 @@ final class Sleeper {
     private long sinceNanos;
     private long usedNanos;
 
-    /** The last {@link io.scrimplb.membership.ApplicationUsage#activity}, by the id of a load balancer and an application. */
+    /**
+     * The last reported {@link io.scrimplb.membership.ApplicationUsage#activity}, keyed by load balancer ID and
+     * application name.
+     */
     private final Map<String, Long> activity = new HashMap<>();
 
     private CompletableFuture<?> operation = new CompletableFuture<>();
@@ -76,7 +91,7 @@ final class Sleeper {
     private boolean lookDue = true;
     private HealthWait health;
 
-    /** When this process began the present start; null if somebody else did. */
+    /** When this process began starting the service, or null if it was started externally. */
     private @Nullable Long startedNanos;
 
     private boolean wanted;
@@ -92,9 +107,9 @@ final class Sleeper {
         this.retryNanos = nowNanos;
     }
 
-    /** Sets the endpoints of the applications that the service runs, by name. */
+    /** Sets the applications that the service runs. The map holds the endpoints for each application name. */
     void follow(Map<String, List<ApplicationDefinition>> next) {
-        // A container that starts or ends changes its endpoint.
+        // Poll the service again, because an endpoint change may mean that a container has started or exited.
         lookDue |= !next.equals(applications);
         applications = next;
     }
@@ -107,7 +122,10 @@ final class Sleeper {
         return service;
     }
 
-    /** Starts it at the next step, also after a failure, and even if it seems to run. */
+    /**
+     * Makes the next step start the service, even if an earlier start failed or the service seems to be running
+     * already.
+     */
     void wake(long nowNanos) {
         wanted = true;
         retryNanos = nowNanos;
@@ -118,12 +136,12 @@ final class Sleeper {
         return (state == State.AWAKE || state == State.DOZING) && !wanted;
     }
 
-    /** Whether its endpoints are being checked. */
+    /** Returns whether the service is waiting to pass its health checks. */
     boolean isWarming() {
         return state == State.WARMING;
     }
 
-    /** Whether it waits for something that takes only a moment. */
+    /** Returns whether a short-lived operation or state transition is in progress. */
     boolean isBusy() {
         return look != null || wanted || (state != State.AWAKE && state != State.ASLEEP);
     }
@@ -142,7 +160,7 @@ final class Sleeper {
         return startFailure;
     }
 
-    /** Returns the last failure to start or to stop, as a problem of one of its applications. */
+    /** Returns the service's last failure to start or stop, as a problem reported for the given application. */
     Optional<Problem> problem(String application) {
         return startFailure
                 .map(error -> AgentProblem.WAKE_FAILED.about(application, error))
@@ -172,7 +190,10 @@ final class Sleeper {
         }
     }
 
-    /** Empty until there is a new answer. If the question fails, requests are let through, which does least harm. */
+    /**
+     * Polls whether the service is running, and returns empty until a new result is available. If the initial poll
+     * fails, the service is assumed to be running, because letting requests through does the least harm.
+     */
     private Optional<Boolean> isRunning(boolean soon, long nowNanos) {
         CompletableFuture<Boolean> asked = look;
         if (asked != null && asked.isDone()) {
@@ -259,7 +280,7 @@ final class Sleeper {
         }
     }
 
-    /** Whether anything is in flight, or has been since the last call. */
+    /** Returns whether any requests or streams are in flight, or have been since the last call. */
     private boolean isUsed() {
         boolean used = false;
         Set<String> answered = new HashSet<>();
@@ -294,7 +315,10 @@ final class Sleeper {
         return nowNanos - Objects.requireNonNullElse(startedNanos, sinceNanos) >= START_LIMIT.toNanos();
     }
 
-    /** A container has none while it is stopped or not healthy. */
+    /**
+     * Returns whether every application has an endpoint with an address. A stopped or unhealthy container has no
+     * address.
+     */
     private boolean hasAddresses() {
         return applications.values().stream()
                 .allMatch(endpoints -> endpoints.stream().anyMatch(Overlay::hasAddress));
@@ -314,7 +338,7 @@ final class Sleeper {
         state = next;
         sinceNanos = nowNanos;
         usedNanos = nowNanos;
-        // An answer that is under way is about the time before.
+        // Discard any pending poll, because its result would predate this state change.
         look = null;
         lookedNanos = nowNanos;
         health = new HealthWait(host, false);

@@ -26,7 +26,7 @@ final class Sleepers {
     private final Service.Finder services;
     private final Problems problems = new Problems();
 
-    /** By the name of the service. */
+    /** Keyed by service name. */
     private final Map<String, Sleeper> sleepers = new HashMap<>();
 
     private final Map<String, Sleeper> byApplication = new HashMap<>();
@@ -37,7 +37,7 @@ final class Sleepers {
         this.services = services;
     }
 
-    /** Takes the definitions, by name. */
+    /** Creates, updates and removes sleepers to match the definitions, which are keyed by application name. */
     void follow(Map<String, List<ApplicationDefinition>> definitions, DeployRecords records, long nowNanos) {
         Map<String, Map<String, List<ApplicationDefinition>>> groups = new HashMap<>();
         List<Problem> found = new ArrayList<>();
@@ -69,7 +69,10 @@ final class Sleepers {
         }
     }
 
-    /** Nobody would start a unit that has lost its {@code sleep-after} while it slept. */
+    /**
+     * Starts a sleeping systemd unit after its {@code sleep-after} setting has been removed. Requests no longer wake
+     * the unit, so it would otherwise stay stopped forever.
+     */
     private void dismiss(Sleeper sleeper, Map<String, List<ApplicationDefinition>> definitions) {
         boolean needed = sleeper.applications().stream()
                 .anyMatch(name -> definitions.containsKey(name)
@@ -97,17 +100,17 @@ final class Sleepers {
         problems.set(all).begun().forEach(problem -> log.warn("{}", problem.sentence()));
     }
 
-    /** Starts an application if it is one that may sleep. */
+    /** Wakes an application. Does nothing if the application is not configured to sleep. */
     void wake(String application, long nowNanos) {
         of(application).ifPresent(sleeper -> sleeper.wake(nowNanos));
     }
 
-    /** True for one that never sleeps. */
+    /** Returns whether an application is awake. Always true if it is not configured to sleep. */
     boolean isAwake(String application) {
         return of(application).map(Sleeper::isAwake).orElse(true);
     }
 
-    /** As {@link Sleeper#startFailure}. */
+    /** Returns the application's {@link Sleeper#startFailure}, if any. */
     Optional<String> failure(String application) {
         return of(application).flatMap(Sleeper::startFailure);
     }
@@ -116,7 +119,7 @@ final class Sleepers {
         return Optional.ofNullable(byApplication.get(application));
     }
 
-    /** Names of the applications whose sleepers are in a state. */
+    /** Returns the names of the applications whose sleeper matches the predicate. */
     Set<String> applications(Predicate<Sleeper> which) {
         return sleepers.values().stream()
                 .filter(which)

@@ -17,18 +17,18 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Moves an application to another target, or gives that a share of the clients. This machine checks the target first. Then it announces
- * it with the weight 0, so that each load balancer can try it. One announcement makes the switch, so something serves at every moment.
- * Not thread-safe.
+ * Moves an application to a new target, or sends a share of the clients there. The target is first checked from this
+ * machine, and then announced with weight 0 so that each load balancer can test it. The switch happens in a single
+ * announcement, so the application is served without interruption. Not thread-safe.
  */
 final class SwitchDeploy implements Deploy {
-    /** Time after the switch in which the load balancers agree that a new version takes over. */
+    /** Time allowed after the switch for the load balancers to agree that the new version takes over. */
     private static final Duration TAKE_OVER = Duration.ofSeconds(3);
 
-    /** Why the application moves. */
+    /** The reason for the switch. */
     enum Kind {
         DEPLOY,
-        /** A person goes back to what served before. */
+        /** The user has requested a return to the previous release. */
         ROLL_BACK,
         /** The load balancers have promoted or rolled back the canary already, so there is nothing to check. */
         DECIDED
@@ -52,7 +52,7 @@ final class SwitchDeploy implements Deploy {
     private final DeployRecord before;
     private Release wanted;
 
-    /** The endpoints of the wanted release, and those of them that are not announced yet. */
+    /** The endpoints of the requested release. {@code fresh} is the subset that has not been announced yet. */
     private final List<ApplicationDefinition> coming;
 
     private final List<ApplicationDefinition> fresh;
@@ -61,7 +61,7 @@ final class SwitchDeploy implements Deploy {
     private Phase phase = Phase.CHECKING;
     private CompletableFuture<Optional<String>> saved = new CompletableFuture<>();
 
-    /** @throws IllegalArgumentException if the release does not fit the definition */
+    /** @throws IllegalArgumentException if the release is incompatible with the definition */
     SwitchDeploy(
             ApplicationHost host,
             DeployRecords records,
@@ -107,7 +107,8 @@ final class SwitchDeploy implements Deploy {
 
     @Override
     public Overlay.Extras extras() {
-        // With the version that serves, so that it has no influence on the roll-out yet.
+        // Prepare the new endpoints for testing by the load balancers. Give them weight 0 and the old version name, so
+        // that they neither get requests nor start a rollout yet.
         List<ApplicationDefinition> standby = fresh.stream()
                 .map(endpoint -> endpoint.withApplication(endpoint.application()
                         .withVersion(before.current().versionOrNone().orElse(null))
@@ -202,7 +203,8 @@ final class SwitchDeploy implements Deploy {
                 && behind.isEmpty()
                 && usage.endpoints().filter(among(leaving)).allMatch(one -> one.role() == EndpointRole.WITHDRAWN);
         boolean waits = usage.endpoints().filter(among(coming)).anyMatch(one -> one.role() == EndpointRole.WAITING);
-        // A decision of the load balancers holds anyway, and would be taken again after a restart.
+        // Revert the deploy if its record could not be saved. The exception is a canary that was promoted or rolled
+        // back on a load balancer: that decision is stored there, so a restart of this process cannot lose it.
         boolean decided = kind == Kind.DECIDED;
         Optional<String> unsaved = decided ? Optional.empty() : saved.getNow(Optional.empty());
         if (unsaved.isPresent()) {
@@ -268,7 +270,7 @@ final class SwitchDeploy implements Deploy {
                                         : " now; you may stop " + old));
     }
 
-    /** The load balancers at which one of these endpoints is missing, or not as it should be. */
+    /** Returns the load balancers on which any of the endpoints is missing or does not satisfy {@code expected}. */
     private List<String> lacking(
             FleetUsage usage, List<ApplicationDefinition> endpoints, Predicate<OfEndpoint> expected) {
         return endpoints.stream()

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 
-/** A service of systemd, by {@code systemctl}. Thread-safe. */
+/** Controls a systemd service through {@code systemctl}. Thread-safe. */
 public final class SystemdUnit implements Service {
-    /** More than the 90 s after which systemd gives up by default. */
+    /** Timeout for {@code systemctl}, which is longer than systemd's own default timeout of 90 s. */
     private static final Duration LIMIT = Duration.ofSeconds(100);
 
     /** The exit codes of {@code is-active} for a unit that is not active, or not known. */

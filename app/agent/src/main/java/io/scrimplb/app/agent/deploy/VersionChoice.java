@@ -6,21 +6,24 @@ import io.scrimplb.membership.ApplicationUsage.VersionState;
 import java.util.Optional;
 
 /**
- * Names the version of a deploy. Load balancers never forget a roll-back, and a backend has no right to undo one. So a version that could
- * not serve again gets a number, which keeps it compatible. Stateless.
+ * Chooses the version name for a deploy. Stateless.
+ *
+ * <p>Load balancers block a version that was rolled back, and a backend cannot lift the block. So that the user can
+ * deploy that version again, this class appends a number to its name. The suffix does not affect compatibility with
+ * other versions.
  */
 final class VersionChoice {
-    /** With a number, for an application without versions. All of them may serve side by side. */
+    /** Prefix of the versions generated for an unversioned application. All such versions may serve side by side. */
     private static final String UNNAMED = "deploy-0.";
 
-    /** Leaves room for a number within the 64 characters of a version. */
+    /** Leaves room for a numeric suffix within the 64-character limit for versions. */
     private static final int MAX_ROOT_CHARS = 58;
 
     private VersionChoice() {}
 
     /**
-     * @param wanted empty for none
-     * @param beside the version that goes on serving if the new one is a canary; else empty
+     * @param wanted the requested version, or empty if there is none
+     * @param beside for a canary deploy, the version that continues to serve; otherwise empty
      */
     static String choose(String application, String wanted, Optional<String> beside, FleetUsage usage) {
         String version = wanted;
@@ -52,7 +55,7 @@ final class VersionChoice {
                 + (number + 1);
     }
 
-    /** As the load balancers know it. */
+    /** Returns the version string in the form that the load balancers use. */
     static String text(String application, String version) {
         return ApplicationVersion.of(application, version).text();
     }

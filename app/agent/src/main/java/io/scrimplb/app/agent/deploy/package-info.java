@@ -1,17 +1,20 @@
 /**
- * Deploys the applications of this machine, and lets idle ones sleep.
+ * Deploys the applications on this machine and puts idle applications to sleep.
  *
- * <p>Both rest on holds: the member tells the load balancers a {@link io.scrimplb.membership.HoldMode} for an application, and they answer
- * what is in flight and what waits.
+ * <p>Both features rely on the load balancers to hold requests, that is, to queue them instead of forwarding them. This
+ * process sends the load balancers a {@link io.scrimplb.membership.HoldMode} for an application, and they report how
+ * many requests are in flight or waiting.
  *
  * <ul>
- *   <li>{@code RestartDeploy} holds the requests while a command restarts the application.
- *   <li>{@code SwitchDeploy} moves it to another target. {@code DeployRecords} keeps the result over restarts.
- *   <li>{@code Sleeper} stops and starts a {@link io.scrimplb.app.agent.deploy.Service}.
- *   <li>{@link io.scrimplb.app.agent.deploy.Overlay} says how all this changes what the member announces.
+ * <li>{@code RestartDeploy} holds requests while a command restarts the application.
+ * <li>{@code SwitchDeploy} moves the application to another target. {@code DeployRecords} persists the result across
+ * restarts.
+ * <li>{@code Sleeper} stops and starts a {@link io.scrimplb.app.agent.deploy.Service}.
+ * <li>{@link io.scrimplb.app.agent.deploy.Overlay} describes the resulting changes to this process's announcement.
  * </ul>
  *
- * <p>These have no thread and no clock. {@link io.scrimplb.app.agent.deploy.Deploys} runs them on one worker.
+ * <p>These classes have no thread or clock of their own. {@link io.scrimplb.app.agent.deploy.Deploys} runs them on one
+ * worker.
  */
 @NullMarked
 package io.scrimplb.app.agent.deploy;

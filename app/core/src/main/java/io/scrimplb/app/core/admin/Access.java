@@ -3,15 +3,21 @@ package io.scrimplb.app.core.admin;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** What a client may do at the admin address, and what a resource demands. */
+/** An access level of the admin API. Each client is granted a level, and each resource requires one. */
 public enum Access {
-    /** Only what everybody may see who can reach the address, without a token: pages without data. */
+    /**
+     * Allows only pages that contain no data. Any client that can reach the admin address has this level without a
+     * token.
+     */
     PUBLIC("public"),
-    /** See everything, change nothing. */
+    /** Allows reading all resources, but no changes. */
     READ("viewer"),
-    /** Announce applications within the claims of the token, and nothing else. */
+    /**
+     * Allows only announcing applications, and only with the domains, ports and addresses that the client's token
+     * permits.
+     */
     ANNOUNCE("announcer"),
-    /** Everything. */
+    /** Allows all operations. */
     OPERATE("operator");
 
     private final String role;
@@ -20,16 +26,16 @@ public enum Access {
         this.role = role;
     }
 
-    /** The name of this access in commands and tokens, such as {@code viewer}. */
+    /** Returns the role name that commands and tokens use for this access level, such as {@code viewer}. */
     public String role() {
         return role;
     }
 
     /**
-     * Whether a client with this access may use a resource.
+     * Returns whether a client with this access level may use a resource.
      *
-     * @param demanded access that the resource demands
-     * @param reads whether the request changes nothing. So a viewer also sees what announcers see
+     * @param demanded the access level that the resource requires
+     * @param reads whether the request is read-only; viewers may also read the resources meant for announcers
      */
     boolean allows(Access demanded, boolean reads) {
         return this == OPERATE
@@ -38,7 +44,7 @@ public enum Access {
                 || (reads && this == READ && demanded == ANNOUNCE);
     }
 
-    /** The access that a token with this role gives. */
+    /** Returns the access level granted by a token with the given role, or empty if tokens cannot have that role. */
     public static Optional<Access> ofRole(String role) {
         return Arrays.stream(values())
                 .filter(access -> access != PUBLIC && access.role.equals(role))

@@ -43,28 +43,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection to the admin address. It answers a request before it reads the next one, and keeps a body only if it is
- * needed. Each step has a deadline; a client that misses it is disconnected.
+ * Handles one connection to the admin address. Each request is answered before the next is read, and a request body is
+ * buffered only if it is needed. Every step has a deadline, and a client that misses it is disconnected.
  */
 final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
-    /** Time for a whole request, and for each piece of the answer. */
+    /** Timeout for receiving a complete request, and for writing each chunk of the response. */
     static final Duration STEP = Duration.ofSeconds(10);
-    /** Time until the end of the next request. Longer than a minute, the longest usual interval between scrapes. */
+    /**
+     * Timeout for receiving the next complete request on an idle connection. It exceeds one minute, the longest common
+     * interval between metrics scrapes.
+     */
     static final Duration IDLE = Duration.ofSeconds(75);
-    /** Time after which a client has to ask for a stream again, because its token may have expired. Browsers do that by themselves. */
+    /**
+     * Maximum lifetime of a streaming response. Ending the stream forces the client to reconnect and have its token
+     * checked again. Browsers reconnect automatically.
+     */
     static final Duration STREAM = Duration.ofHours(1);
-    /** Time for a client to read the answer to a request that it has not sent completely. */
+    /** How long a client has to read a response that was sent before its request was fully received. */
     private static final Duration LINGER = Duration.ofSeconds(2);
-    /** The answer is written in pieces, because each is copied out of the heap. */
+    /** Responses are written in chunks of this size, because each write is copied to off-heap memory. */
     static final int PIECE_BYTES = 64 * 1024;
 
-    /** Longest body of a request that is accepted. */
+    /** Maximum size of a request body. */
     static final int MAX_BODY_BYTES = 256 * 1024;
 
-    /** A client with a response that goes on is disconnected when it has not read this much. */
+    /** The client of a streaming response is disconnected when this many bytes are waiting to be sent to it. */
     static final int MAX_UNSENT_BYTES = 64 * 1024;
 
-    /** A reply may replace them: a page that has scripts needs another policy. */
+    /**
+     * Default security headers. A reply can override them, for example because a page with scripts needs a different
+     * policy.
+     */
     static final Map<String, String> SECURITY_HEADERS = Map.of(
             "Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'",
             "Cross-Origin-Resource-Policy", "same-origin",
@@ -85,7 +94,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     private @Nullable HttpRequest request;
     private Admission admission = NOTHING;
     private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
-    /** Whether the current request is the last one. What follows it is dropped. */
+    /** Whether the current request is the last on this connection. Any further input is discarded. */
     private boolean ending;
 
     AdminConnection(Channel channel, AdminHandler handler, ConnectionLimits limits) {
@@ -139,7 +148,11 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    /** @throws RequestRefusedException if the rest of the request is not to be sent at all */
+    /**
+     * Checks the request head and sends {@code 100 Continue} if the client expects it.
+     *
+     * @throws RequestRefusedException if the request must be rejected without waiting for its body
+     */
     private void begin(HttpRequest head) throws RequestRefusedException {
         boolean asksFirst = HttpUtil.is100ContinueExpected(head);
         try {
@@ -161,7 +174,8 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
             return;
         }
         admission.checkLength((long) body.size() + part.readableBytes());
-        // Strangers must not push out the uploads of operators.
+        // Move an authenticated upload to a separate connection limit, so that a flood of anonymous connections cannot
+        // evict it. A body limit above the public one means that the client is authenticated.
         if (admission.maxBodyBytes() > AdminHandler.MAX_PUBLIC_BODY_BYTES) {
             moveTo(limits.receiving());
         }
@@ -232,7 +246,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
         channel.flush();
         moveTo(limits.streaming());
         setDeadline(STREAM);
-        // Reads, to notice when the client leaves, but serves no further request.
+        // Keep reading to detect a disconnect, but serve no further requests.
         ending = true;
         channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(MAX_UNSENT_BYTES / 2, MAX_UNSENT_BYTES));
         channel.config().setAutoRead(true);
@@ -262,8 +276,8 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
                         sent(keepAlive);
                     } else {
                         limits.sending().renew(source, this);
-                        // Unlike an ordinary task, a scheduled one lets the event loop serve the other connections
-                        // first.
+                        // Send the next chunk with schedule(), not execute(), so that the event loop serves other
+                        // connections in between.
                         channel.eventLoop().schedule(() -> sendBody(body, to, keepAlive), 0, TimeUnit.NANOSECONDS);
                     }
                 });
@@ -271,7 +285,8 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     private void sent(boolean keepAlive) {
         if (ending) {
-            // Closing with unread bytes would reset the connection, and the client would not get the answer.
+            // Shut down only the output for now. Closing a socket with unread request bytes would reset the connection,
+            // and the client could lose the response.
             ((DuplexChannel) channel).shutdownOutput();
             setDeadline(LINGER);
         } else if (keepAlive) {
@@ -285,7 +300,11 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
         channel.config().setAutoRead(true);
     }
 
-    /** @param time for the next step; null for no limit */
+    /**
+     * Replaces the deadline of this connection.
+     *
+     * @param time the timeout for the next step, or null for no timeout
+     */
     private void setDeadline(@Nullable Duration time) {
         if (deadline != null) {
             deadline.cancel(false);

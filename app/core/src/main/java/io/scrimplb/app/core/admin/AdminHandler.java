@@ -21,20 +21,20 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Decides about a request when its head has arrived: who sends it, what it asks for, and whether that is allowed. */
+/** Authenticates, routes and authorizes an admin request as soon as its head has arrived. */
 final class AdminHandler {
-    /** In a query. Further ones are ignored. */
+    /** Maximum number of query parameters. Additional parameters are ignored. */
     private static final int MAX_PARAMETERS = 64;
 
-    /** Of the headers that resources read. A longer one is ignored. */
+    /** Maximum length of a header value that is passed to resources. Longer headers are ignored. */
     private static final int MAX_HEADER_CHARS = 1_000;
 
-    /** No public resource has parameters. */
+    /** Replaces the request's URI for public resources. They take no parameters, so the client's query is discarded. */
     private static final URI NO_QUERY = URI.create("/");
 
     private static final String READINESS = "/readyz";
 
-    /** Longest body that a client may send without a token: enough for a login. */
+    /** Maximum body size for a client without a token. It is large enough for a login request. */
     static final int MAX_PUBLIC_BODY_BYTES = 2 * 1024;
 
     private final Authentication authentication;
@@ -44,9 +44,12 @@ final class AdminHandler {
     private final boolean published;
 
     /**
-     * @param hostGuard null to allow any host name
-     * @param socket the Unix socket of this process, while it has one
-     * @param published whether it serves the domain of the console, where every request comes through the proxy, from anywhere
+     * Creates a handler.
+     *
+     * @param hostGuard checks the {@code Host} header; null to allow any host name
+     * @param socket supplies the Unix socket of this process, if it currently has one
+     * @param published whether the handler serves the console's domain, where all requests arrive through the proxy and
+     *     can originate anywhere
      */
     AdminHandler(
             Authentication authentication,
@@ -62,10 +65,10 @@ final class AdminHandler {
     }
 
     /**
-     * A request that is allowed.
+     * Describes how to process a request that has been authorized.
      *
-     * @param maxBodyBytes 0 if the body is not needed, and can be dropped
-     * @param answer called on the event loop with the body when the whole request has arrived
+     * @param maxBodyBytes the maximum body size, or 0 if the body is not needed and can be discarded
+     * @param answer called with the body on the event loop once the whole request has arrived
      */
     record Admission(int maxBodyBytes, Function<byte[], HandlerResult> answer) {
         boolean takesBody() {
@@ -89,7 +92,7 @@ final class AdminHandler {
                     403, "this host name is not allowed for the admin address; use its configured name or IP address");
         }
         URI target = target(request);
-        // Not decoded, because the decoded path may contain line breaks.
+        // Use the raw path, because decoding could turn escapes such as %0A into line breaks.
         String path = target.getRawPath() == null ? "" : target.getRawPath();
         boolean reads =
                 request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD);
@@ -98,7 +101,8 @@ final class AdminHandler {
         }
         Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
         boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
-        // A health check on this machine needs no token, so none has to be sent to whoever listens at the port.
+        // Allow a readiness check from this machine without a token. A checker that had to send a token could leak it
+        // to an unrelated process that has taken the admin port.
         boolean localCheck = reads && path.equals(READINESS) && client.isLoopbackAddress() && !forwarded;
         boolean everybody =
                 localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
@@ -107,7 +111,7 @@ final class AdminHandler {
                 : reads && path.equals(Resource.SESSION)
                         ? identifyIfPossible(request, client, forwarded)
                         : stranger(client);
-        // Only now, so that strangers do not learn what there is.
+        // Report an unknown path only after authentication, so that anonymous clients cannot discover resources.
         ResourceTable.Page page = match.orElseThrow(() -> table.notFound(path)).page();
         if (!reads && caller.isAnyLocalUser()) {
             throw changeWithoutToken();
@@ -118,7 +122,7 @@ final class AdminHandler {
                     "this request requires the role " + page.access().role() + ", but the token of " + caller.name()
                             + " has the role " + caller.access().role());
         }
-        // The head may be large, so nothing keeps it.
+        // The request head may be large, so copy the needed values instead of retaining it.
         String method = request.method().name();
         Optional<String> ifMatch = Optional.ofNullable(request.headers().get(HttpHeaderNames.IF_MATCH));
         Map<String, String> headers = headers(request, path);
@@ -139,8 +143,8 @@ final class AdminHandler {
     }
 
     /**
-     * Creates the refusal of a change that came without a token. It names the Unix socket, so that a command that
-     * looked for the socket in the wrong state directory can repeat its request there.
+     * Creates the 401 error for a modifying request that has no token. The response includes the path of the Unix
+     * socket, where no token is needed, so that the CLI can retry there.
      */
     private RequestRefusedException changeWithoutToken() {
         Optional<Path> path = socket.get();
@@ -175,7 +179,12 @@ final class AdminHandler {
         }
     }
 
-    /** Workers are shared out by name. On the internet, one stranger must not keep the others from the login. */
+    /**
+     * Returns the identity of an unauthenticated client.
+     *
+     * <p>On the console's domain, the name includes the client's address. Worker threads are limited per caller name,
+     * so with a shared name, one client could use them all up and keep others from logging in.
+     */
     private Caller stranger(InetAddress client) {
         return published
                 ? new Caller(
@@ -188,7 +197,8 @@ final class AdminHandler {
     private Map<String, String> headers(HttpRequest request, String path) {
         Map<String, String> headers = new HashMap<>();
         if (published && path.equals(Resource.LOGIN)) {
-            // A login says in headers of its choice who the user is.
+            // The login step in front of the console may report the user's identity in any header, so pass all headers
+            // to the resource.
             request.headers()
                     .forEach(line -> headers.merge(
                             line.getKey().toLowerCase(Locale.ROOT), line.getValue(), (one, more) -> one + "," + more));

@@ -22,24 +22,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows the admin addresses of all load balancers and backends on this machine, so that none becomes an endpoint. An admin address
- * recognises a forwarded HTTP request by its headers, but raw TCP looks like a local client.
+ * Detects the admin addresses of all load balancers and backends on this machine, so that they cannot be used as
+ * endpoints. Otherwise, a remote client could reach an admin server through a TCP application and be trusted as a local
+ * client.
  *
- * <p>Each process marks its admin port with a UDP socket that is connected to this port of {@link #MARK}, and never sends anything. Linux
- * lists that socket for all users of the network namespace, and removes it when the process dies. A mark counts only for a listener of
- * the same user, so nobody can block the application of another user. On other systems a process knows only its own admin address.
+ * <p>Each process advertises its admin port with a <em>marker</em>: an idle UDP socket connected to the same port
+ * number at {@link #MARK}. Linux lists this socket for all users of the network namespace, and removes it when the
+ * process dies. On other systems, a process knows only its own admin address.
  *
- * <p>Thread-safe. Takes no lock, and reads only tables that the kernel has in memory, so event loops may ask.
+ * <p>A marker counts only if the same user owns the listener on that port, so nobody can block another user's
+ * application.
+ *
+ * <p>Thread-safe. Event loops may call this class, because it takes no locks and reads only in-memory kernel tables.
  */
 public final class AdminPorts {
 
-    /** An address on loopback that nothing else uses. */
+    /**
+     * An otherwise unused loopback address through which processes advertise their admin ports. For example, a process
+     * with admin port 9000 connects a UDP socket to port 9000 of this address. Other processes see that socket in the
+     * kernel's socket table.
+     */
     private static final InetAddress MARK = new InetSocketAddress("127.83.67.76", 0).getAddress();
 
-    /** How long a reading of the marks is used.  */
+    /** How long the list of ports that local processes have marked as admin ports is cached. */
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-    /** Any local user can make the table long. After a reading that takes longer, a worker does the next one, with a pause. */
+    /**
+     * If reading the socket table takes longer than this, the next read is done on a worker thread and followed by a
+     * pause. Any local user can make the table large.
+     */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private static final Duration SLOW_PAUSE = Duration.ofSeconds(1);
@@ -51,18 +62,29 @@ public final class AdminPorts {
     private volatile boolean slow;
     private volatile Reading reading = new Reading(System.nanoTime() - FRESH_NANOS, List.of(), Map.of());
 
-    /** @param verdicts for the endpoints with a marked port */
+    /**
+     * A snapshot of the UDP sockets with which local processes mark their admin ports.
+     *
+     * @param verdicts caches whether an endpoint is an admin address, for endpoints whose port is marked
+     */
     private record Reading(long nanos, List<SocketTable.Entry> marks, Map<InetSocketAddress, Boolean> verdicts) {}
 
-    /** @param own the admin address of this process */
+    /**
+     * Creates the detector.
+     *
+     * @param own supplies the admin address of this process
+     */
     public AdminPorts(Supplier<Optional<InetSocketAddress>> own) {
         this.own = own;
     }
 
-    /** The mark of an admin port. */
+    /** The UDP socket that marks a port as an admin port. */
     record Mark(Closeable socket, long nanos) {
 
-        /** Marks a port until {@link #close}. */
+        /**
+         * Opens a UDP socket that shows other local processes that the port is an admin port, until {@link #close} is
+         * called.
+         */
         static Mark of(int port) {
             Closeable socket = () -> {};
             try {
@@ -81,7 +103,10 @@ public final class AdminPorts {
             return new Mark(socket, System.nanoTime());
         }
 
-        /** Waits until no process uses a reading from before this mark. */
+        /**
+         * Waits until other processes will recognise this port as an admin port. Each process briefly caches the list
+         * of admin ports, so this method waits for those caches to expire.
+         */
         void awaitSeen() {
             while (System.nanoTime() - nanos < FRESH_NANOS) {
                 LockSupport.parkNanos(nanos + FRESH_NANOS - System.nanoTime());
@@ -97,7 +122,7 @@ public final class AdminPorts {
         }
     }
 
-    /** Whether a connection to this endpoint would reach an admin address on this machine. */
+    /** Returns whether a connection to the endpoint would reach an admin address on this machine. */
     public boolean contains(InetSocketAddress endpoint) {
         int port = endpoint.getPort();
         Reading now = reading();
@@ -114,7 +139,7 @@ public final class AdminPorts {
             return verdict;
         }
         try {
-            // Turns an IPv4-mapped address into IPv4, and drops a zone.
+            // Converts an IPv4-mapped address to IPv4 and removes any zone ID.
             InetAddress host = InetAddress.getByAddress(endpoint.getAddress().getAddress());
             if (!isThisHost(host)) {
                 now.verdicts().put(endpoint, false);
@@ -124,7 +149,9 @@ public final class AdminPorts {
                 return true;
             }
             List<SocketTable.Entry> listeners = SocketTable.listeners(new InetSocketAddress(host, port));
-            // Without a listener the admin address is about to open.
+            // 'users' holds the users whose processes advertise this port as an admin port. Believe them if they own
+            // all its listeners. Also believe them if nothing listens yet, because a process advertises the port just
+            // before binding it.
             boolean admin = listeners.isEmpty()
                     ? !users.isEmpty()
                     : listeners.stream().allMatch(listener -> users.contains(listener.userId()));
@@ -161,7 +188,8 @@ public final class AdminPorts {
                     .filter(socket -> socket.remote().getAddress().equals(MARK))
                     .toList();
         } catch (IOException e) {
-            // Clients may have used up the file descriptors. That must not make the marks vanish.
+            // The read can fail because clients have exhausted the file descriptors. Keep the previous list of admin
+            // ports in that case.
             marks = last.marks();
         }
         Reading next = new Reading(now, marks, new ConcurrentHashMap<>());

@@ -9,13 +9,13 @@ import java.util.Optional;
 /**
  * A complete request for a {@link Resource}.
  *
- * @param path as the client sent it, without the query
- * @param variables decoded parts of the path, by their names in the resource's path
- * @param query decoded parameters
- * @param ifMatch value of the header {@code If-Match}
- * @param headers only {@code accept}, {@code accept-encoding} and {@code last-event-id}, if the client sent them. At the domain of the
- *     console, all
- * @param client address from which the request came
+ * @param path the path as the client sent it, without the query
+ * @param variables the decoded path variables, keyed by their names in the resource's path
+ * @param query the decoded query parameters
+ * @param ifMatch the value of the {@code If-Match} header
+ * @param headers the {@code accept}, {@code accept-encoding} and {@code last-event-id} headers, if present. A login
+ *     request on the console's domain has all headers
+ * @param client the client's address
  */
 public record AdminRequest(
         String method,
@@ -27,7 +27,7 @@ public record AdminRequest(
         InetAddress client,
         Caller caller,
         Map<String, String> headers) {
-    /** A variable of the path. */
+    /** Returns the value of a path variable. */
     public String variable(String name) {
         String value = variables.get(name);
         if (value == null) {
@@ -36,12 +36,12 @@ public record AdminRequest(
         return value;
     }
 
-    /** The first value of a parameter. */
+    /** Returns the first value of a query parameter. */
     public Optional<String> parameter(String name) {
         return query.getOrDefault(name, List.of()).stream().findFirst();
     }
 
-    /** The body as UTF-8. */
+    /** Returns the body decoded as UTF-8. */
     public String text() {
         return new String(body, StandardCharsets.UTF_8);
     }

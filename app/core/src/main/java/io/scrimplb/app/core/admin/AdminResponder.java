@@ -24,14 +24,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the resources of the admin address inside the proxy, for the domain of the console. There every client needs a token of the API,
- * wherever it is. It shares no connection, thread or count of wrong tokens with the admin address, and never connects to it. Thread-safe.
+ * Serves the admin resources from within the proxy, on the console's domain. Every client needs an API token there,
+ * regardless of its address. The responder never connects to the admin address and shares no connections, threads or
+ * failed-login counters with it. Thread-safe.
  */
 public final class AdminResponder implements Responder, AutoCloseable {
-    /** Requests that wait for the check of their token, which takes microseconds. Further ones get 503. */
+    /**
+     * Maximum number of requests queued for token verification, which takes microseconds. Additional requests get
+     * status 503.
+     */
     static final int MAX_WAITING = 512;
 
-    /** The objects of one header line, besides its characters. */
+    /** Memory overhead of the objects for one header, excluding its characters. */
     private static final long HEADER_BYTES = 160;
 
     private final Worker worker = Worker.named("console");
@@ -39,7 +43,7 @@ public final class AdminResponder implements Responder, AutoCloseable {
     private final ResourceWorkers resourceWorkers = new ResourceWorkers();
     private final AtomicInteger waiting = new AtomicInteger();
 
-    // Only for the worker.
+    // Accessed only on the worker thread.
     private final AdminHandler handler;
     private final ConnectionSlots<Exchange> streams =
             new ConnectionSlots<>(ConnectionLimits.MAX_STREAMING, ConnectionLimits.MAX_STREAMING_PER_SOURCE);
@@ -63,13 +67,16 @@ public final class AdminResponder implements Responder, AutoCloseable {
         resourceWorkers.close();
     }
 
-    /** One request. Its steps alternate between the event loop of the proxy and the worker. */
+    /** Processes one request. The steps alternate between the proxy's event loop and the worker thread. */
     private final class Exchange {
         private final InetAddress client;
         private final long headBytes;
         private final ByteArrayOutputStream body = new ByteArrayOutputStream(0);
 
-        /** Null after the close. The call has the head, which then counts in no budget, however long this waits in a queue. */
+        /**
+         * The call being answered, or null once it is closed. This exchange may stay in a queue after that. Clearing
+         * the field frees the request head, which the memory budget no longer counts.
+         */
         private volatile @Nullable Call open;
 
         Exchange(Call call) {
@@ -102,7 +109,11 @@ public final class AdminResponder implements Responder, AutoCloseable {
             });
         }
 
-        /** @return false if the call or the proxy is closed */
+        /**
+         * Runs a step on the call's event loop.
+         *
+         * @return false if the call or the proxy is closed
+         */
         private boolean onLoop(Consumer<Call> step) {
             Call call = open;
             if (call == null) {
@@ -176,8 +187,8 @@ public final class AdminResponder implements Responder, AutoCloseable {
             Map<String, String> headers = new HashMap<>(AdminConnection.SECURITY_HEADERS);
             headers.put("Content-Type", reply.contentType());
             headers.put("Cache-Control", "no-store");
-            // A page that has opened the console could lead that window to one login after the other, until the user
-            // may have no more.
+            // Stop other sites from controlling a console window that they opened. They could otherwise send it to the
+            // login page repeatedly, until the user hits the login limit.
             headers.put("Cross-Origin-Opener-Policy", "same-origin");
             headers.putAll(reply.headers());
             Consumer<Reply.ResponseStream> stream = reply.stream();
@@ -203,7 +214,7 @@ public final class AdminResponder implements Responder, AutoCloseable {
             }
         }
 
-        /** A stream has the same limits as at the admin address. */
+        /** Starts a streaming response, with the same limits as on the admin address. */
         private void begin(Call call, Consumer<Reply.ResponseStream> stream) {
             Object source = ConnectionLimits.source(new InetSocketAddress(client, 0));
 

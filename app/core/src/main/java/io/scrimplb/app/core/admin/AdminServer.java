@@ -40,16 +40,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The admin address of a load balancer or a backend, and its Unix socket. It has an event loop of its own, which also answers health checks.
- * Metrics and status are made on other threads. Thread-safe.
+ * The HTTP server for the admin address and Unix socket of a load balancer or backend. It has its own event loop, which
+ * also answers health checks. The metrics and status pages are generated on other threads. Thread-safe.
  */
 public final class AdminServer implements AutoCloseable {
-    /** One for metrics and one for the status. They end when there are no requests. */
+    /** One thread for the metrics and one for the status. The threads terminate when idle. */
     private static final int WORKERS = 2;
 
     private static final long WORKER_IDLE_SECONDS = 30;
     /**
-     * Connections that the kernel keeps until they are accepted. More than are ever open, so that a burst loses none.
+     * Size of the kernel's accept queue. It exceeds the maximum number of open connections, so that no connection is
+     * lost in a burst.
      */
     private static final int BACKLOG = 1024;
 
@@ -66,7 +67,7 @@ public final class AdminServer implements AutoCloseable {
     private volatile Optional<Path> unixSocket = Optional.empty();
     private volatile AdminPorts.@Nullable Mark mark;
 
-    /** Listens nowhere yet. */
+    /** Creates a server that is not listening yet. */
     public AdminServer(AdminSources sources) {
         this.table = new ResourceTable(new BuiltInPages(sources, workers, resourceWorkers).all());
     }
@@ -96,7 +97,9 @@ public final class AdminServer implements AutoCloseable {
                     "admin-address " + shown + " can be reached from outside; set admin-token, or use 127.0.0.1");
         }
         HostGuard guard = host.isLoopbackAddress() ? new HostGuard(address.getHostString()) : null;
-        // Marked first, so that no proxy connects in between. Nobody can know a port that the system chooses.
+        // Tell the other Scrimp processes on this machine that this is an admin port, so that they never forward client
+        // traffic to it. Do so before binding, to leave no gap. With port 0 this has to wait, because the number is not
+        // known yet.
         AdminPorts.Mark early = address.getPort() == 0 ? null : AdminPorts.Mark.of(address.getPort());
         ServerBootstrap bootstrap =
                 bootstrap(token, Caller.LOCAL, settings.tokens(), guard).channel(NioServerSocketChannel.class);
@@ -121,7 +124,7 @@ public final class AdminServer implements AutoCloseable {
         mark = early == null ? AdminPorts.Mark.of(local.getPort()) : early;
     }
 
-    /** Opens a Unix socket. Whoever can reach it is an operator, so its directory must be private. */
+    /** Listens on a Unix socket. Every client of the socket has operator access, so its directory must be private. */
     public void listen(Path socket) throws IOException {
         ServerBootstrap bootstrap =
                 bootstrap(null, Caller.SOCKET, List::of, null).channel(NioServerDomainSocketChannel.class);
@@ -134,7 +137,10 @@ public final class AdminServer implements AutoCloseable {
         unixSocket = Optional.of(socket);
     }
 
-    /** Each address has its own limits, so that clients of one cannot push out those of the other. */
+    /**
+     * Creates the bootstrap for one address. Each address has its own connection limits, so its clients cannot evict
+     * the clients of another address.
+     */
     private ServerBootstrap bootstrap(
             @Nullable String token, Caller withoutToken, ApiTokens tokens, @Nullable HostGuard guard) {
         Authentication authentication = new Authentication(
@@ -142,7 +148,8 @@ public final class AdminServer implements AutoCloseable {
         return new ServerBootstrap()
                 .group(loop)
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
-                // Pooled memory would never be returned, and there are only a few requests a minute.
+                // Use unpooled buffers. A pool would hold on to its memory forever, which is wasteful for a few
+                // requests a minute.
                 .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
                 .childHandler(
@@ -152,7 +159,7 @@ public final class AdminServer implements AutoCloseable {
     private ChannelFuture bind(ServerBootstrap bootstrap, SocketAddress at) {
         ChannelFuture bound = bootstrap.bind(at).awaitUninterruptibly();
         if (bound.isSuccess()) {
-            // After Netty's acceptor, which pauses after a failure.
+            // Add this handler last, so that Netty's own acceptor sees a failure first and pauses accepting.
             bound.channel().pipeline().addLast(new AcceptFailures());
             channels.add(bound.channel());
         }
@@ -171,12 +178,15 @@ public final class AdminServer implements AutoCloseable {
         return workers;
     }
 
-    /** The bound TCP address, with the real port if the configured one was 0. There must be one. */
+    /**
+     * Returns the bound TCP address, with the actual port if port 0 was configured. The server must be listening on
+     * TCP.
+     */
     public InetSocketAddress address() {
         return Objects.requireNonNull(address);
     }
 
-    /** Runs tasks on the event loop, to monitor whether it is stuck. */
+    /** Returns an executor for the event loop, which is used to detect whether the loop is stuck. */
     public Executor thread() {
         return loop.next();
     }
@@ -195,7 +205,10 @@ public final class AdminServer implements AutoCloseable {
         }
     }
 
-    /** Logs that connections cannot be accepted, once a minute at most. The socket itself tries again after a second. */
+    /**
+     * Logs failures to accept a connection, at most once a minute. The server socket retries automatically after one
+     * second.
+     */
     static final class AcceptFailures extends ChannelInboundHandlerAdapter {
         private static final Logger LOG = LoggerFactory.getLogger(AcceptFailures.class);
         private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The configuration of the admin address.
  *
- * @param address with port 0, the system chooses the port
- * @param token allows clients everything, if they send it as {@code Authorization: Bearer}. May only be null for a loopback
- *     address
- * @param tokens that are also accepted
+ * @param address the address to bind; port 0 selects an ephemeral port
+ * @param token grants full access to clients that send it as {@code Authorization: Bearer}. May be null only for a
+ *     loopback address
+ * @param tokens the API tokens that are accepted in addition
  */
 public record AdminSettings(
         InetSocketAddress address, @Nullable String token, ApiTokens tokens) {

@@ -17,22 +17,22 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The directory with the Unix socket at which commands reach a process, such as {@code admin-lb} or {@code admin-backend-2} in the state
- * directory. Only the user of the process and root can enter it. The process holds a lock on it, so a socket without a lock is left from a
- * crash.
+ * The directory of the Unix socket that CLI commands use to reach a process. It lies in the state directory and has a
+ * name such as {@code admin-lb} or {@code admin-backend-2}. Only root and the process's user can access it. A running
+ * process keeps the directory locked, so a socket in an unlocked directory is left over from a crash.
  */
 public final class AdminSocket implements AutoCloseable {
 
     /**
-     * The response header that carries the URL-encoded path of the Unix socket when a change without a token is
-     * refused.
+     * A response header that carries the URL-encoded path of the Unix socket. It is sent when a change is refused
+     * because the request has no token.
      */
     public static final String HEADER = "Scrimp-Socket";
 
-    /** Processes of one role that may share a state directory. */
+    /** Maximum number of processes with the same role that can share a state directory. */
     private static final int MAX_PROCESSES = 101;
 
-    /** The kernel has 104 or 108 bytes for a path, with a zero at the end. */
+    /** The kernel limits a socket path to 104 or 108 bytes, including the terminating zero. */
     private static final int MAX_PATH_BYTES = 100;
 
     private static final String SOCKET = "socket";
@@ -47,9 +47,9 @@ public final class AdminSocket implements AutoCloseable {
     }
 
     /**
-     * Takes the first directory that no other process has, and removes an old socket from it.
+     * Locks the first directory that no other process is using, and removes any stale socket from it.
      *
-     * @throws IOException if the state directory cannot be written
+     * @throws IOException if the state directory is not writable
      */
     public static AdminSocket claim(Path state, Role role) throws IOException {
         IOException first = null;
@@ -60,7 +60,7 @@ public final class AdminSocket implements AutoCloseable {
                     checkOwn(directory.path());
                 }
                 directory.hold();
-                // Somebody else may have made it meanwhile.
+                // Check the owner again, because another user may have created the directory since the check above.
                 checkOwn(directory.path());
                 directory.delete(SOCKET);
                 return new AdminSocket(directory);
@@ -78,7 +78,7 @@ public final class AdminSocket implements AutoCloseable {
         }
     }
 
-    /** The sockets of a role that this user can see. Their processes may have crashed. */
+    /** Returns the sockets of the given role that are visible to the current user. Their processes may have crashed. */
     public static List<AdminSocket> in(Path state, Role role) {
         return IntStream.rangeClosed(1, MAX_PROCESSES)
                 .mapToObj(number -> new AdminSocket(directory(state, role, number)))
@@ -101,7 +101,7 @@ public final class AdminSocket implements AutoCloseable {
         return new StateDirectory(state.toAbsolutePath()).below(number == 1 ? name : name + "-" + number);
     }
 
-    /** The user of this process. In a container it may have no name. */
+    /** Returns the user running this process. In a container, the user may have no name. */
     public static UserPrincipal ownUser() throws IOException {
         Path process = Path.of("/proc/self");
         return Files.exists(process)
@@ -116,39 +116,42 @@ public final class AdminSocket implements AutoCloseable {
     }
 
     /**
-     * Writes down by what a command can tell this process from others.
+     * Records the details that CLI commands use to distinguish this process from others.
      *
      * @param address the admin address, or {@code off}
      * @param file the configuration file
      */
     public void describe(String address, Optional<Path> file) throws IOException {
-        // Without a sync: after a power failure the process is gone too.
+        // No fsync is needed. These files describe a running process, so they are useless after a power failure.
         Files.writeString(directory.path().resolve(ADDRESS), address);
         Files.writeString(
                 directory.path().resolve(FILE), file.map(AdminSocket::name).orElse(""));
     }
 
-    /** Whether the process has this admin address. */
+    /** Returns whether the process uses the given admin address. */
     public boolean hasAddress(String address) {
         return read(ADDRESS).equals(address);
     }
 
-    /** Whether the process was started with this configuration file. */
+    /** Returns whether the process was started with the given configuration file. */
     public boolean hasFile(Path file) {
         return read(FILE).equals(name(file));
     }
 
-    /** Whether the process was started with a configuration file. */
+    /** Returns whether the process was started with a configuration file. */
     public boolean hasFile() {
         return !read(FILE).isEmpty();
     }
 
-    /** Its admin address and its file, for a person. */
+    /** Returns the admin address and configuration file of the process in human-readable form. */
     public String description() {
         return "admin-address " + read(ADDRESS) + (hasFile() ? " and " + read(FILE) : "");
     }
 
-    /** The directory is resolved but not the file, which may be a link that a deployment changes. */
+    /**
+     * Returns the absolute path of a file, resolving symbolic links only in the directory part. If the file itself is a
+     * link, the result thus stays the same when a deployment points the link elsewhere.
+     */
     private static String name(Path file) {
         Path absolute = file.toAbsolutePath().normalize();
         try {
@@ -167,7 +170,7 @@ public final class AdminSocket implements AutoCloseable {
         }
     }
 
-    /** The admin token that is kept here. Saves a new one if there is none. */
+    /** Returns the admin token stored in this directory, generating and saving one if necessary. */
     public String token(Supplier<String> fresh) throws IOException {
         String token = directory.read(TOKEN).orElse("").strip();
         if (token.isEmpty()) {
@@ -187,7 +190,10 @@ public final class AdminSocket implements AutoCloseable {
         void at(Path socket) throws IOException;
     }
 
-    /** Gives a path of the socket that the kernel accepts. If the real one is too long, it leads through a temporary link. */
+    /**
+     * Calls {@code use} with a socket path that is short enough for the kernel. If the real path is too long, a
+     * temporary symbolic link is used.
+     */
     public static void withShortPath(Path socket, Use use) throws IOException {
         Path parent = socket.getParent();
         if (parent == null || socket.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_PATH_BYTES) {
@@ -207,7 +213,7 @@ public final class AdminSocket implements AutoCloseable {
     /** Removes the socket, and frees the directory for the next process. */
     @Override
     public void close() {
-        // If this fails, the next process removes it.
+        // If the deletion fails, the next process removes the socket.
         var unused = path().toFile().delete();
         directory.close();
     }

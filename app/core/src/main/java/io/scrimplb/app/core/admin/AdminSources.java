@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * What the admin server shows. All of these have to be thread-safe.
+ * The data sources of the admin server. All of them must be thread-safe.
  *
- * @param notReady why the process is not ready, one line each; empty if it is. Called on the event loop, so it must not
- *     block
- * @param metrics writes all metrics in the text format of Prometheus
+ * @param notReady supplies the reasons why the process is not ready, one line each, or an empty list if it is ready.
+ *     Called on the event loop, so it must not block
+ * @param metrics writes all metrics in the Prometheus text format
  * @param status writes the state of the process as JSON
- * @param resources in addition to these pages
+ * @param resources the resources to serve in addition to the built-in pages
  */
 public record AdminSources(
         Supplier<List<String>> notReady, PageWriter metrics, PageWriter status, List<Resource> resources) {
@@ -20,7 +20,7 @@ public record AdminSources(
         resources = List.copyOf(resources);
     }
 
-    /** Writes a page that is the same for everybody. It is written once for all clients that wait for it. */
+    /** Writes a page that is identical for all clients. Clients that are waiting at the same time share one result. */
     @FunctionalInterface
     public interface PageWriter {
         void write(OutputStream out) throws IOException;

@@ -18,23 +18,28 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The description of the API for programs (OpenAPI 3.1). Paths, methods and roles are those that this process has. What
- * they mean is in YAML files in the directory {@code openapi} beside this class. A file has the name of a resource that it
- * describes: {@code config.yaml} is used if there is {@code /api/v1/config}. It may describe others, too. Thread-safe.
+ * Generates the OpenAPI 3.1 description of the admin API. It lists the paths, methods and roles that this process
+ * actually serves. Their documentation comes from YAML files in the {@code openapi} directory next to this class. Each
+ * file is named after one of the resources it describes: for example, {@code config.yaml} is loaded if {@code
+ * /api/v1/config} exists. Thread-safe.
  */
 final class ApiDescription {
     static final String PATH = "/api/v1/openapi.json";
 
-    /** The file with what belongs to no group. */
+    /** Name of the file with the definitions that belong to no particular resource group. */
     private static final String COMMON = "admin";
 
     private static final Pattern GROUP = Pattern.compile("/api/v1/([a-z-]+).*");
 
     private final List<Page> pages;
-    /** Made when the first client asks for it. */
+    /** The description, generated on the first request. */
     private byte @Nullable [] json;
 
-    /** @param pages of this process; may be completed until the first request */
+    /**
+     * Creates the description.
+     *
+     * @param pages the pages of this process; more may be added to the list until the first request
+     */
     ApiDescription(List<Page> pages) {
         this.pages = pages;
     }
@@ -51,7 +56,10 @@ final class ApiDescription {
         return Reply.json(200, created);
     }
 
-    /** Leaves out what another role has, such as the drain of a backend. */
+    /**
+     * Returns the documentation of only those paths that this process serves. For example, a load balancer omits the
+     * paths that exist only on a backend.
+     */
     private ObjectNode ofThisProcess(ObjectNode written) {
         ObjectNode paths = written.objectNode();
         for (Page page : pages) {

@@ -14,23 +14,28 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * What a token for the admin API says. {@link ApiTokenKey} makes the token from it and checks it.
+ * The payload of an admin API token. {@link ApiTokenKey} signs and verifies it.
  *
- * @param name of the person or program, for the history of changes: 1 to 64 letters, digits and {@code . _ @ + -}
- * @param claims limits for what an announcer may announce
- * @param expires end of the token's validity, in full seconds
- * @param session a random text if it is the token of a session in the console; else empty
+ * @param name the name of the person or program, as recorded in the change history: 1 to 64 letters, digits and {@code
+ *     . _ @ + -}
+ * @param claims restricts what an announcer may announce
+ * @param expires the expiry time, in whole seconds
+ * @param session a random string for the token of a console session, otherwise empty
  */
 public record ApiToken(String name, Access access, Claims claims, Instant expires, String session) {
-    /** Name of a client with the {@code admin-token} of the configuration. */
+    /** The caller name of a client that sends the configured {@code admin-token}. */
     static final String ADMIN = "admin";
-    /** Name of a client on this machine, if no token is needed. */
+    /** The caller name of a local client when no token is required. */
     public static final String LOCAL = "local";
 
     private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._@+-]{0,63}");
     private static final JsonTrees JSON = new JsonTrees();
 
-    /** @throws IllegalArgumentException if the name is not possible; the message is for the operator */
+    /**
+     * Validates the name.
+     *
+     * @throws IllegalArgumentException if the name is invalid; the message is meant for the operator
+     */
     public ApiToken {
         if (!NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("the name must consist of 1 to 64 letters, digits and . _ @ + -");
@@ -41,7 +46,7 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
         }
     }
 
-    /** One that is not of a session. */
+    /** Creates a token that does not belong to a console session. */
     public ApiToken(String name, Access access, Claims claims, Instant expires) {
         this(name, access, claims, expires, "");
     }
@@ -51,8 +56,8 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
     }
 
     /**
-     * As JSON: {@code {"name":"alice","role":"announcer","expires":1797600000,"domains":"*.example.com","ports":"443"}}.
-     * Limits that are not there are left out.
+     * Serializes the token as JSON, omitting empty claims. Example: {@code
+     * {"name":"alice","role":"announcer","expires":1797600000,"domains":"*.example.com","ports":"443"}}.
      */
     byte[] toJson() {
         ObjectNode json = JSON.createObjectNode();
@@ -73,10 +78,10 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
     }
 
     /**
-     * Reads what {@link #toJson} wrote.
+     * Parses the output of {@link #toJson}. Unknown fields are rejected: a newer release may have added them to
+     * restrict the token, so ignoring them could grant too much access.
      *
-     * @throws IOException if it is not that, perhaps because a newer version wrote it. An unknown field may be a limit,
-     *     so it is not ignored
+     * @throws IOException if the input is invalid or has an unknown field
      */
     static ApiToken fromJson(byte[] bytes) throws IOException {
         JsonNode json = JSON.readTree(bytes);

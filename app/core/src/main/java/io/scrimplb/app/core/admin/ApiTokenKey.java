@@ -14,16 +14,20 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Signs tokens for the admin API, and checks them. All members with the cluster secret derive the same key from it, so
- * they accept a token without a list of tokens. The join tokens of backends are signed with another key, and neither
- * kind can be used as the other.
+ * Signs and verifies admin API tokens. All members that have the cluster secret derive the same key, so they can verify
+ * a token without storing a list of tokens. The join tokens of backends are signed with a different key, so the two
+ * kinds are not interchangeable.
  *
- * <p>The text is {@code scrimp-api-}, the {@linkplain ApiToken#toJson() content} in base64url (RFC 4648, 5) without
- * padding, a dot, and in base64url the HMAC-SHA-256 of everything before the dot. Immutable.
+ * <p>A token consists of the prefix {@code scrimp-api-}, the {@linkplain ApiToken#toJson() payload}, a dot, and the
+ * HMAC-SHA-256 of everything before the dot. The payload and the HMAC are encoded in unpadded base64url (RFC 4648, 5).
+ * Immutable.
  */
 public final class ApiTokenKey {
     static final String PREFIX = ClusterSecret.API_TOKEN_PREFIX;
-    /** Longest token. Leaves room for other headers, also in proxies and clients that allow 8 KiB for all of them. */
+    /**
+     * Maximum token length. It leaves room for other headers even in proxies and clients that limit all headers to 8
+     * KiB.
+     */
     static final int MAX_CHARS = 4_000;
 
     private static final String HMAC = "HmacSHA256";
@@ -38,16 +42,16 @@ public final class ApiTokenKey {
         this.key = key;
     }
 
-    /** Takes up to half a second if a person chose the secret. */
+    /** Derives the key from the cluster secret. This takes up to half a second for a human-chosen secret. */
     public static ApiTokenKey of(ClusterSecret secret) {
         return new ApiTokenKey(
                 new SecretKeySpec(secret.deriveKey("tokens for the admin API"), HMAC), secret.fingerprint());
     }
 
     /**
-     * The token as text.
+     * Signs the token and returns its text form.
      *
-     * @throws IllegalArgumentException if it is too long for a header; the message is for the operator
+     * @throws IllegalArgumentException if the token is too long for a header; the message is meant for the operator
      */
     public String sign(ApiToken token) {
         String content = PREFIX + BASE64.encodeToString(token.toJson());
@@ -61,9 +65,9 @@ public final class ApiTokenKey {
     }
 
     /**
-     * What a token says, if it was signed with this key. It may have expired.
+     * Returns the payload of a token if it was signed with this key. Expiry is not checked.
      *
-     * @param text from an untrusted client
+     * @param text the token as sent by an untrusted client
      */
     Optional<ApiToken> verify(String text) {
         int dot = text.lastIndexOf('.');
@@ -71,7 +75,7 @@ public final class ApiTokenKey {
             return Optional.empty();
         }
         String content = text.substring(0, dot);
-        // Takes the same time wherever they differ, so that the code cannot be guessed byte by byte.
+        // Compare in constant time, so that the MAC cannot be guessed byte by byte.
         if (!MessageDigest.isEqual(bytes(mac(content)), bytes(text.substring(dot + 1)))) {
             return Optional.empty();
         }
@@ -82,7 +86,10 @@ public final class ApiTokenKey {
         }
     }
 
-    /** Names a token of this key by 128 bits of its SHA-256, from which nobody can get the token. */
+    /**
+     * Returns an identifier for a token signed with this key. It consists of 128 bits of the token's SHA-256 hash and
+     * does not reveal the token.
+     */
     CredentialRef credentialOf(String text) {
         return new CredentialRef(HexFormat.of().formatHex(JdkCrypto.sha256(bytes(text)), 0, 16), authority);
     }

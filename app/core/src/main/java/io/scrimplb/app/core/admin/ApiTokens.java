@@ -5,20 +5,26 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Which tokens for the admin API a process accepts. Thread-safe; nothing here blocks. */
+/** Determines which admin API tokens a process accepts. All methods are thread-safe and non-blocking. */
 public interface ApiTokens {
     /** A token with a correct signature. It may have expired, or be revoked. */
     record Signed(ApiToken token, CredentialRef credential) {}
 
-    /** Of all secrets with which a token that is still good may be signed. Empty without a cluster secret. */
+    /**
+     * Returns the keys of all secrets that may have signed a currently valid token. The list is empty if there is no
+     * cluster secret.
+     */
     List<ApiTokenKey> keys();
 
-    /** What a token that has not expired may do here; empty if it is revoked. */
+    /** Returns the access level that an unexpired token has in this process, or empty if the token is revoked. */
     default Optional<Access> access(Signed signed) {
         return Optional.of(signed.token().access());
     }
 
-    /** Accepts every token of these keys, for reading at most. It accepts no session, because it cannot know whether one has ended. */
+    /**
+     * Returns an instance that accepts all tokens signed with the given keys, but reduces operator access to read
+     * access. It rejects session tokens, because it cannot know whether a session has ended.
+     */
     static ApiTokens readOnly(Supplier<List<ApiTokenKey>> keys) {
         return new ApiTokens() {
             @Override
@@ -39,7 +45,11 @@ public interface ApiTokens {
         };
     }
 
-    /** @param text from an untrusted client */
+    /**
+     * Returns the parsed token if it was signed with one of the keys.
+     *
+     * @param text the token as sent by an untrusted client
+     */
     default Optional<Signed> verify(String text) {
         return keys().stream()
                 .flatMap(key -> key.verify(text).map(token -> new Signed(token, key.credentialOf(text))).stream())

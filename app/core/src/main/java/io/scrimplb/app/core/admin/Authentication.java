@@ -13,11 +13,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who sends a request, from the token in its header {@code Authorization} (RFC 6750, 2.1).
+ * Identifies the sender of a request by the token in its {@code Authorization} header (RFC 6750, 2.1). Not thread-safe.
  *
- * <p>Wrong tokens are limited for each client address. That must not keep out an operator who shares the address with
- * the one who guesses. So a right token always counts, except for an {@code admin-token} that is so short that the limit
- * is its only protection. Not thread-safe.
+ * <p>Failed attempts are rate-limited per client address. A valid token is accepted even over the limit, so that an
+ * attacker cannot lock out an operator who uses the same address.
+ *
+ * <p>The exception is an {@code admin-token} that is short enough to be guessed. Over the limit it is refused even if
+ * correct, or the limit would not slow down guessing.
  */
 final class Authentication {
     /** The value of {@code WWW-Authenticate} in a response with status 401. */
@@ -33,9 +35,12 @@ final class Authentication {
     private final InstantSource clock;
 
     /**
-     * @param adminToken allows everything; null if reading needs no token
-     * @param withoutToken who a client is if there is no admin-token; {@link Caller#ANYBODY} to accept only tokens of the API
-     * @param tokens for persons and programs
+     * Creates the authenticator.
+     *
+     * @param adminToken the token that grants full access, or null if reading requires no token
+     * @param withoutToken the identity of clients when no admin-token is configured; {@link Caller#ANYBODY} to accept
+     *     only API tokens
+     * @param tokens the API tokens issued to people and programs
      */
     Authentication(
             @Nullable String adminToken,
@@ -52,10 +57,10 @@ final class Authentication {
     }
 
     /**
-     * Who sends a request.
+     * Identifies the sender of a request.
      *
-     * @param authorization all headers of that name
-     * @throws RequestRefusedException if a token is needed and it is missing or wrong, or if a token for the API is not valid
+     * @param authorization the values of all {@code Authorization} headers
+     * @throws RequestRefusedException if a required token is missing or wrong, or if an API token is invalid
      */
     Caller identify(List<String> authorization, InetAddress client) throws RequestRefusedException {
         Optional<String> shown = token(authorization);
@@ -76,9 +81,10 @@ final class Authentication {
         if (guessable && wrong.tooMany(client)) {
             throw tooMany();
         }
-        // Netty turns each received byte into one character.
+        // Recover the bytes that the client sent. Netty decodes each header byte as one character, which ISO-8859-1
+        // reverses.
         byte[] bytes = shown.get().getBytes(StandardCharsets.ISO_8859_1);
-        // Takes the same time wherever they differ, so that the token cannot be guessed byte by byte.
+        // Compare in constant time, so that the token cannot be guessed byte by byte.
         if (!MessageDigest.isEqual(bytes, adminToken)) {
             throw failed(client, "the admin-token is wrong");
         }

@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The pages that load balancers and backends have, and the resources of this one. */
+/** Combines the admin pages common to all load balancers and backends with the resources specific to this process. */
 final class BuiltInPages {
     private static final Logger LOG = LoggerFactory.getLogger(BuiltInPages.class);
-    /** What a process has at {@code /} that has no console. */
+    /** The page served at {@code /} by a process without a console. */
     private static final String INDEX = """
         <!doctype html>
         <html lang="en"><head><meta charset="utf-8"><title>Scrimp LB</title></head>
@@ -33,8 +33,10 @@ final class BuiltInPages {
     private final ResourceWorkers resourceWorkers;
 
     /**
-     * @param workers threads for pages that take longer to make
-     * @param resourceWorkers threads for resources, which may block
+     * Creates the pages.
+     *
+     * @param workers generates pages that are too slow for the event loop
+     * @param resourceWorkers runs resource handlers, which may block
      */
     BuiltInPages(AdminSources sources, Executor workers, ResourceWorkers resourceWorkers) {
         this.sources = sources;

@@ -4,27 +4,30 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
 
 /**
- * Who sends a request.
+ * Identifies who sent an admin request.
  *
- * @param name for the history of changes: that of the token, {@code admin} with the admin-token, or {@code local}
- *     without a token
- * @param claims what the caller may announce
- * @param credential its token, if that can be revoked
- * @param ownsProcess whether it has shown that it can read the files of the process, by the Unix socket or with the admin-token, or has the session of an
- *     operator. Only who can read or write these files can give somebody such a session
+ * @param name the name to record in the change history: the API token's name, {@code admin} for the admin-token, or
+ *     {@code local} without a token
+ * @param claims the domains, ports and addresses that the caller may announce
+ * @param credential identifies the caller's token, if the token can be revoked
+ * @param ownsProcess whether the caller is trusted like somebody who can access this process's files. True for the Unix
+ *     socket, the admin-token and operators logged in to the console
  */
 public record Caller(String name, Access access, Claims claims, CredentialRef credential, boolean ownsProcess) {
-    /** A client without a token, where one is needed for everything that is not public. */
+    /** An unauthenticated client, which may use only public resources. */
     static final Caller ANYBODY = new Caller("anybody", Access.PUBLIC, Claims.UNLIMITED);
-    /** A client with the {@code admin-token} of the configuration. */
+    /** A client that sent the configured {@code admin-token}. */
     static final Caller ADMIN = new Caller(ApiToken.ADMIN, Access.OPERATE, Claims.UNLIMITED, CredentialRef.NONE, true);
-    /** Any user of this machine, if there is no admin-token. It may read what an operator reads, but change nothing. */
+    /**
+     * Any local user when no admin-token is configured. This caller has an operator's read access but cannot make
+     * changes.
+     */
     static final Caller LOCAL = new Caller(ApiToken.LOCAL, Access.OPERATE, Claims.UNLIMITED);
 
-    /** A client at the Unix socket. */
+    /** A client connected through the Unix socket. */
     static final Caller SOCKET = new Caller(ApiToken.LOCAL, Access.OPERATE, Claims.UNLIMITED, CredentialRef.NONE, true);
 
-    /** Whether it is the user of the process, or root, on the same machine. */
+    /** Returns whether the caller used the Unix socket, and is therefore root or the user running the process. */
     public boolean isAtSocket() {
         return equals(SOCKET);
     }
@@ -37,7 +40,7 @@ public record Caller(String name, Access access, Claims claims, CredentialRef cr
         return equals(LOCAL);
     }
 
-    /** Without a credential. */
+    /** Creates a caller without a revocable credential. */
     public Caller(String name, Access access, Claims claims) {
         this(name, access, claims, CredentialRef.NONE, false);
     }

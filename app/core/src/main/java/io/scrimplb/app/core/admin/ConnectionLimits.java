@@ -7,46 +7,49 @@ import java.net.SocketAddress;
 import java.util.Arrays;
 
 /**
- * Limits the connections to the admin address. Clients on this machine, other clients, connections that send
- * a body, and connections that receive metrics or status have slots of their own, so that none of these groups can push out another. Not thread-safe.
+ * Limits the connections to the admin address. There are separate slots for local clients, remote clients, connections
+ * that upload a body, and connections that download metrics or status, so that no group can evict another. Not
+ * thread-safe.
  */
 final class ConnectionLimits {
     /**
-     * Connections from other machines. An unfinished request takes up to 20 KiB, so together they take 2.5 MiB. With
-     * all slots in use, and all clients waiting for a {@link SharedPage}, there are about 720 connections and as many
-     * file descriptors.
+     * Maximum number of connections from other machines. An incomplete request uses up to 20 KiB, or 2.5 MiB in total.
+     * If all slots are in use and the queue of every {@link SharedPage} is full, about 720 connections and file
+     * descriptors are open.
      */
     static final int MAX_REMOTE = 128;
-    /** A quarter of them for each source, see {@link #source}. */
+    /** One client may use a quarter of the remote connections. See {@link #source} for how clients are identified. */
     static final int MAX_REMOTE_PER_SOURCE = 32;
     /**
-     * Connections from this machine. The event loop accepts 16 connections at a time and then reads requests. So a
-     * request that is sent at once is read long before 64 further connections have been accepted.
+     * Maximum number of connections from this machine. Above the limit, a new connection evicts the oldest one.
+     *
+     * <p>The event loop accepts up to 16 connections between reads. The limit is well above that, so a flood cannot
+     * evict a connection before its promptly sent request is read.
      */
     static final int MAX_LOCAL = 64;
     /**
-     * Connections that receive metrics or status. Each answer is in memory until the client has received it; with 1,000
-     * applications all of them take about 16 MiB. If there are more, the client that has received nothing for the
-     * longest time is disconnected.
+     * Maximum number of connections that are downloading metrics or status. Each response stays in memory until it is
+     * delivered, which totals about 16 MiB with 1,000 applications. Above the limit, the client that has been stalled
+     * the longest is disconnected.
      */
     static final int MAX_SENDING = 16;
 
     /**
-     * Connections that send the body of a request. Together they take up to {@value #MAX_RECEIVING} times {@link
-     * AdminConnection#MAX_BODY_BYTES}.
+     * Maximum number of connections that are uploading a request body. Together they use up to {@value #MAX_RECEIVING}
+     * times {@link AdminConnection#MAX_BODY_BYTES}.
      */
     static final int MAX_RECEIVING = 16;
 
     /**
-     * Connections with a response that goes on, such as events. Each may have {@value AdminConnection#MAX_UNSENT_BYTES} bytes that the
-     * client has not read.
+     * Maximum number of streaming responses, such as event streams. Each may buffer {@value
+     * AdminConnection#MAX_UNSENT_BYTES} bytes that the client has not read.
      */
     static final int MAX_STREAMING = 32;
 
-    /** So one client cannot push out all others. */
+    /** Prevents one client from evicting the streams of all other clients. */
     static final int MAX_STREAMING_PER_SOURCE = 16;
 
-    /** Providers give each customer at least a /64 network. */
+    /** IPv6 clients are grouped by /64 prefix, because providers give each customer at least a /64 network. */
     private static final int IPV6_NETWORK_BYTES = 8;
 
     private static final Object THIS_MACHINE = "this machine";
@@ -59,17 +62,22 @@ final class ConnectionLimits {
     private final ConnectionSlots<AdminConnection> streaming =
             new ConnectionSlots<>(MAX_STREAMING, MAX_STREAMING_PER_SOURCE);
 
-    /** The source that a connection counts for: an IPv4 address, an IPv6 network, or this machine. */
+    /**
+     * Returns the key under which a client's connections are counted: an IPv4 address, an IPv6 network, or this
+     * machine.
+     */
     static Object source(SocketAddress client) {
         return network(host(client), IPV6_NETWORK_BYTES);
     }
 
-    /** The IP address of a client; loopback for one at the Unix socket. */
+    /** Returns the client's IP address, or the loopback address for a client of the Unix socket. */
     static InetAddress host(SocketAddress client) {
         return client instanceof InetSocketAddress tcp ? tcp.getAddress() : InetAddress.getLoopbackAddress();
     }
 
-    /** The same with IPv6 networks of another size. */
+    /**
+     * Returns the key under which a client is counted, grouping IPv6 addresses by their first {@code ipv6Bytes} bytes.
+     */
     static Object network(InetAddress client, int ipv6Bytes) {
         if (client.isLoopbackAddress()) {
             return THIS_MACHINE;
@@ -77,22 +85,22 @@ final class ConnectionLimits {
         return client instanceof Inet6Address ? Arrays.toString(Arrays.copyOf(client.getAddress(), ipv6Bytes)) : client;
     }
 
-    /** The slots for connections that send a request, get a short answer, or are idle. */
+    /** Returns the slots for connections that are idle, sending a request, or receiving a short response. */
     ConnectionSlots<AdminConnection> waiting(Object source) {
         return source.equals(THIS_MACHINE) ? local : remote;
     }
 
-    /** The slots for connections that receive metrics or status. */
+    /** Returns the slots for connections that are downloading metrics or status. */
     ConnectionSlots<AdminConnection> sending() {
         return sending;
     }
 
-    /** The slots for connections that send the body of a request. */
+    /** Returns the slots for connections that are uploading a request body. */
     ConnectionSlots<AdminConnection> receiving() {
         return receiving;
     }
 
-    /** The slots for connections with a response that goes on. */
+    /** Returns the slots for connections with a streaming response. */
     ConnectionSlots<AdminConnection> streaming() {
         return streaming;
     }

@@ -23,8 +23,10 @@ final class ConnectionSlots<C> {
     private int count;
 
     /**
-     * @param inAll most connections at a time
-     * @param perSource most connections of one source at a time
+     * Creates empty slots.
+     *
+     * @param inAll the maximum total number of connections
+     * @param perSource the maximum number of connections per source
      */
     ConnectionSlots(int inAll, int perSource) {
         this.inAll = inAll;
@@ -32,9 +34,10 @@ final class ConnectionSlots<C> {
     }
 
     /**
-     * Adds a connection.
+     * Adds a connection. If its source is at the per-source limit, that source's oldest connection is evicted.
+     * Otherwise, if all slots are taken, the source with the most connections loses its oldest one.
      *
-     * @return the connection that it replaces: the oldest of this source, or of the source with the most connections
+     * @return the evicted connection, if any
      */
     Optional<C> enter(Object source, C connection) {
         Optional<C> loser = Optional.empty();
@@ -48,7 +51,7 @@ final class ConnectionSlots<C> {
         return loser;
     }
 
-    /** Makes a connection the newest one, if it still has a slot. */
+    /** Moves a connection to the back of the eviction order. Does nothing if it has already been evicted. */
     void renew(Object source, C connection) {
         Set<C> ofSource = taken.getOrDefault(source, Set.of());
         if (ofSource.contains(connection)) {
@@ -71,7 +74,7 @@ final class ConnectionSlots<C> {
         }
     }
 
-    /** If several sources have the most, the oldest of them. */
+    /** Returns the source with the most connections. Ties go to the oldest source. */
     private Object largestSource() {
         return taken.entrySet().stream()
                 .max(Comparator.comparingInt(entry -> entry.getValue().size()))

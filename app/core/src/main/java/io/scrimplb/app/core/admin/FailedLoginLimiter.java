@@ -11,21 +11,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts wrong tokens by client address: {@value #BURST} at once, and one more every 6 seconds. An address is a token
- * bucket, stored as the time at which it is full again (the generic cell rate algorithm, ITU-T I.371). Not thread-safe.
+ * Rate-limits failed authentication attempts per client address, allowing a burst of {@value #BURST} and then one
+ * attempt every 6 seconds. Each address has a token bucket, stored as the time at which it will be full again (the
+ * generic cell rate algorithm, ITU-T I.371). Not thread-safe.
  */
 final class FailedLoginLimiter {
     static final int BURST = 10;
     static final Duration INTERVAL = Duration.ofSeconds(6);
-    /** Addresses that are remembered, about 200 bytes each. With more, the one that was wrong the longest ago is forgotten. */
+    /**
+     * Maximum number of tracked addresses, which use about 200 bytes each. Above the limit, the address that failed
+     * least recently is evicted.
+     */
     static final int MAX_SOURCES = 1024;
-    /** Everybody can get such a network for free, and try each of its addresses. */
+    /**
+     * IPv6 clients are grouped by /48 prefix, because anyone can get such a network for free and use all of its
+     * addresses.
+     */
     private static final int IPV6_NETWORK_BYTES = 6;
 
     private static final long QUIET_NANOS = Duration.ofMinutes(1).toNanos();
     private static final Logger LOG = LoggerFactory.getLogger(FailedLoginLimiter.class);
 
-    /** The one that was wrong last is the last. */
+    /** The tracked sources, ordered from the least to the most recent failure. */
     private final Map<Object, Series> sources = new LinkedHashMap<>();
 
     private final Executor logger;
@@ -34,16 +41,18 @@ final class FailedLoginLimiter {
     private int notLogged;
 
     /**
-     * Wrong tokens of a source without a long pause.
+     * A run of failed attempts from one source without a long pause.
      *
-     * @param endsAt when the source has all tries again, in nanoseconds of the clock
-     * @param logged whether there is a line about it
+     * @param endsAt the clock time in nanoseconds at which the source's bucket is full again
+     * @param logged whether the series has been logged
      */
     private record Series(long endsAt, boolean logged) {}
 
     /**
-     * @param logger where lines are logged, because the caller's thread must not wait for the log
-     * @param clock {@link System#nanoTime()}
+     * Creates a limiter.
+     *
+     * @param logger the executor that writes log messages, because the calling thread must not block on logging
+     * @param clock a time source like {@link System#nanoTime()}
      */
     FailedLoginLimiter(Executor logger, LongSupplier clock) {
         this.logger = logger;
@@ -51,12 +60,15 @@ final class FailedLoginLimiter {
         this.loggedAt = clock.getAsLong() - QUIET_NANOS;
     }
 
-    /** Whether a client has used up its tries for now. */
+    /** Returns whether the client is currently over its limit of failed attempts. */
     boolean tooMany(InetAddress client) {
         return tooMany(remaining(sources.get(source(client)), clock.getAsLong()));
     }
 
-    /** Counts a wrong token. Logs one line for a series in which a client used up its tries, and one a minute for all. */
+    /**
+     * Records a failed attempt. Logs a warning the first time that a run of failures reaches the client's limit. At
+     * most one warning a minute is logged across all clients.
+     */
     void count(InetAddress client) {
         long now = clock.getAsLong();
         Series series = sources.remove(source(client));

@@ -6,28 +6,34 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Recognises requests that a proxy has passed on. Such a request comes from the proxy's address, which may be loopback, but anybody may
- * have sent it.
+ * Detects requests forwarded by a proxy. Such a request arrives from the proxy's address, which may be loopback, but it
+ * could have originated anywhere.
  */
 final class ForwardingGuard {
 
-    /** RFC 7239, RFC 9110 7.6.3, RFC 8586, and the usual ones of proxies and CDNs. */
+    /** The forwarding headers of RFC 7239, RFC 9110 7.6.3 and RFC 8586, and those commonly set by proxies and CDNs. */
     private static final Set<String> HEADERS =
             Set.of("forwarded", "via", "cdn-loop", "x-real-ip", "x-client-ip", "true-client-ip", "cf-connecting-ip");
 
-    /** The names that a load balancer adds to {@code CDN-Loop} of every request. No setting removes them. */
+    /**
+     * Matches the names that a load balancer adds to the {@code CDN-Loop} header of every request. No setting can
+     * remove these names.
+     */
     private static final Pattern LOAD_BALANCER = Pattern.compile("(?:^|,)\\s*scrimp(?:-child)?\\s*(?:,|$)");
 
     private ForwardingGuard() {}
 
-    /** Whether any proxy has passed the request on. */
+    /** Returns whether the request was forwarded by any proxy. */
     static boolean isForwarded(HttpHeaders headers) {
         return headers.names().stream()
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .anyMatch(name -> HEADERS.contains(name) || name.startsWith("x-forwarded-"));
     }
 
-    /** Whether a load balancer, also one on another machine, takes this admin address for an endpoint. */
+    /**
+     * Returns whether the request came from a local or remote load balancer that is using this admin address as an
+     * endpoint.
+     */
     static boolean isFromLoadBalancer(HttpHeaders headers) {
         return headers.getAll("cdn-loop").stream()
                 .anyMatch(names -> LOAD_BALANCER.matcher(names).find());

@@ -2,15 +2,17 @@ package io.scrimplb.app.core.admin;
 
 import java.util.function.Consumer;
 
-/** The answer to a request: a complete reply, or one that is made on another thread. */
+/**
+ * The result of handling an admin request: either a finished reply or a reply that will be generated on another thread.
+ */
 sealed interface HandlerResult permits Reply, HandlerResult.Later {
-    /** A reply that takes some time to make. */
+    /** A reply that is generated asynchronously. */
     non-sealed interface Later extends HandlerResult {
         /**
          * Requests the reply.
          *
-         * @param client called with it, on a worker thread
-         * @return false if too many clients wait already
+         * @param client the callback that receives the reply on a worker thread
+         * @return false if too many clients are already waiting
          */
         boolean request(Consumer<Reply> client);
     }

@@ -7,10 +7,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Keeps web pages from reading an admin address on loopback. With DNS rebinding, a page lets its own host name point to
- * 127.0.0.1, and the browser then allows it to read from there. But the browser sends that host name in {@code Host}.
- * So only loopback names and the configured one are allowed. Requests without {@code Host} do not come from browsers,
- * and are allowed too.
+ * Protects a loopback admin address against DNS rebinding. In that attack, a web page points its own host name at
+ * 127.0.0.1, so that the browser lets it read responses from there. The browser still sends the page's host name in
+ * {@code Host}, so this guard allows only loopback names and the configured name. Requests without {@code Host} do not
+ * come from browsers and are also allowed.
  */
 final class HostGuard {
     private static final Pattern LOOPBACK_V4 = Pattern.compile("127(\\.\\d{1,3}){3}");

@@ -7,9 +7,9 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Keeps web pages of other sites from changing anything (cross-site request forgery). A browser sends such a page's POST
- * to a loopback address without asking, but it says where the request comes from: in {@code Sec-Fetch-Site} (W3C Fetch
- * Metadata), or at least in {@code Origin} (RFC 6454). Requests without either do not come from browsers.
+ * Protects against cross-site request forgery. A browser lets a page from another site send a POST to a loopback
+ * address, but it reports the request's origin in {@code Sec-Fetch-Site} (W3C Fetch Metadata) or at least in {@code
+ * Origin} (RFC 6454). Requests with neither header do not come from browsers.
  */
 final class OriginGuard {
     private static final Set<String> OWN = Set.of("same-origin", "none");
@@ -17,8 +17,9 @@ final class OriginGuard {
     private OriginGuard() {}
 
     /**
-     * Whether a request that only reads may go on. Pages of other sites cannot see the answer, but they could keep the
-     * server busy. A person may follow their links. An invisible frame is no person.
+     * Returns whether a read-only request is allowed. A request from another site is allowed only if it opens a
+     * top-level page, as a link does. That site's scripts and frames are blocked: although they could not read the
+     * response, they could keep the server busy.
      */
     static boolean admitsRead(HttpHeaders headers) {
         List<String> relation = headers.getAll("Sec-Fetch-Site");
@@ -27,7 +28,7 @@ final class OriginGuard {
         return relation.isEmpty() || OWN.containsAll(relation) || followsLink;
     }
 
-    /** Whether a request that may change something may go on. */
+    /** Returns whether a modifying request is allowed. */
     static boolean admits(HttpHeaders headers) {
         List<String> relation = headers.getAll("Sec-Fetch-Site");
         if (!relation.isEmpty()) {
@@ -43,7 +44,7 @@ final class OriginGuard {
         }
         String site = origin.get(0).toLowerCase(Locale.ROOT);
         String own = host.get(0).toLowerCase(Locale.ROOT);
-        // Another program may add https in front of the admin address.
+        // Accept an https origin too, because a proxy in front of the admin address may terminate TLS.
         return site.equals("http://" + own) || site.equals("https://" + own);
     }
 }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A complete response, or the beginning of one that goes on. Immutable. */
+/** A complete response, or the start of a streaming response. Immutable. */
 public final class Reply implements HandlerResult {
     private static final JsonTrees JSON = new JsonTrees();
 
@@ -38,12 +38,20 @@ public final class Reply implements HandlerResult {
         this.stream = stream;
     }
 
-    /** @param body the reply keeps the array */
+    /**
+     * Creates a response with status 200.
+     *
+     * @param body the body; the array is not copied
+     */
     public static Reply of(String contentType, byte[] body) {
         return new Reply(200, contentType, body, Map.of());
     }
 
-    /** @param body JSON in UTF-8; the reply keeps the array */
+    /**
+     * Creates a JSON response.
+     *
+     * @param body UTF-8 encoded JSON; the array is not copied
+     */
     public static Reply json(int status, byte[] body) {
         return new Reply(status, "application/json", body, Map.of());
     }
@@ -51,14 +59,16 @@ public final class Reply implements HandlerResult {
     /**
      * Creates a JSON response.
      *
-     * @param body a record or a {@code JsonNode}. If this were declared as {@code Record}, the JVM would load the records of all resources
-     *     at the start, to verify the callers
+     * <p>Declaring {@code body} as {@code Record} would slow down startup, because the bytecode verifier would load
+     * every record class that callers pass.
+     *
+     * @param body a record or a {@code JsonNode}
      */
     public static Reply json(int status, Object body) {
         return json(status, jsonText(body).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** As {@link #json(int, Object)}, followed by a line end for terminals. */
+    /** Like {@link #json(int, Object)}, but appends a newline for display in a terminal. */
     public static Reply jsonLine(int status, Object body) {
         return json(status, (jsonText(body) + "\n").getBytes(StandardCharsets.UTF_8));
     }
@@ -67,21 +77,25 @@ public final class Reply implements HandlerResult {
         return JSON.text(JsonBinding.STANDARD.toTree(body, Object.class));
     }
 
-    /** @param text one line without a line end */
+    /**
+     * Creates a plain text response.
+     *
+     * @param text a single line without a trailing newline
+     */
     public static Reply text(int status, String text) {
         return new Reply(status, "text/plain; charset=utf-8", (text + "\n").getBytes(StandardCharsets.UTF_8), Map.of());
     }
 
     /**
-     * Server-sent events.
+     * Creates a stream of server-sent events.
      *
-     * @param begun called on the event loop when the client can get events; must not block
+     * @param begun called on the event loop once events can be sent to the client; must not block
      */
     public static Reply events(Consumer<ResponseStream> begun) {
         return new Reply(200, "text/event-stream", new byte[0], Map.of(), begun);
     }
 
-    /** The same with one more header. */
+    /** Returns a copy of this reply with the given header added. */
     public Reply with(String name, String value) {
         Map<String, String> more = new HashMap<>(headers);
         more.put(name, value);
@@ -100,24 +114,24 @@ public final class Reply implements HandlerResult {
         return body;
     }
 
-    /** Headers in addition to those that every response has. */
+    /** Returns the headers to send in addition to the default response headers. */
     public Map<String, String> headers() {
         return headers;
     }
 
-    /** Gets the rest of the response; null if it is complete. */
+    /** Returns the callback that writes a streaming response, or null if this reply is complete. */
     @Nullable
     Consumer<ResponseStream> stream() {
         return stream;
     }
 
-    /** A response that goes on until the client leaves, such as server-sent events. Thread-safe. */
+    /** A response that stays open until the client disconnects, such as a stream of server-sent events. Thread-safe. */
     @FunctionalInterface
     public interface ResponseStream {
         /**
-         * Sends text to the client. Returns at once.
+         * Sends text to the client without blocking.
          *
-         * @return false if the client has left, or has been disconnected because it reads too slowly
+         * @return false if the client has disconnected, or was disconnected for reading too slowly
          */
         boolean send(String text);
     }

@@ -15,7 +15,11 @@ public final class RequestRefusedException extends IOException {
         this.reply = reply;
     }
 
-    /** @param why one line that says what to do */
+    /**
+     * Creates an exception with a plain text response.
+     *
+     * @param why a one-line message that tells the client what to do
+     */
     public RequestRefusedException(int status, String why) {
         this(Reply.text(status, why));
     }

@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Something at the admin address that can be read or changed.
+ * An operation of the admin API and its handler.
  *
- * @param method such as {@code GET}, which also answers HEAD
- * @param path such as {@code /api/v1/config/{kind}/{name}}; a variable stands for one segment
- * @param access what a caller needs
+ * @param method the HTTP method; a {@code GET} resource also answers HEAD requests
+ * @param path the path template, such as {@code /api/v1/config/{kind}/{name}}; each variable matches one segment
+ * @param access the required access level
  */
 public record Resource(String method, String path, Access access, Handler handler) {
     /** Answers requests. Called on worker threads, so it must be thread-safe and may block for a few seconds. */
@@ -16,7 +16,7 @@ public record Resource(String method, String path, Access access, Handler handle
     public interface Handler {
         Reply answer(AdminRequest request) throws IOException;
 
-        /** What the server calls. */
+        /** Returns the reply as a future. This is the method that the server calls. */
         default CompletableFuture<Reply> answerLater(AdminRequest request) throws IOException {
             try {
                 return CompletableFuture.completedFuture(answer(request));
@@ -26,13 +26,13 @@ public record Resource(String method, String path, Access access, Handler handle
         }
     }
 
-    /** A handler that waits without a thread. It has to limit how many requests wait, and for how long. */
+    /** An asynchronous handler. It must limit the number of pending requests and how long they wait. */
     @FunctionalInterface
     public interface LateHandler {
         CompletableFuture<Reply> answerLater(AdminRequest request) throws IOException;
     }
 
-    /** A resource whose handler waits without a thread. */
+    /** Creates a resource with an asynchronous handler. */
     public static Resource late(String method, String path, Access access, LateHandler late) {
         return new Resource(method, path, access, new Handler() {
             @Override
@@ -47,9 +47,15 @@ public record Resource(String method, String path, Access access, Handler handle
         });
     }
 
-    /** Tells a client who it is. It is public, but a token counts if there is one. */
+    /**
+     * Path of the resource that reports the caller's identity. The resource is public, but a token is evaluated if
+     * present.
+     */
     public static final String SESSION = "/api/v1/session";
 
-    /** On the domain of the console, behind its login. Only this resource gets all headers. */
+    /**
+     * Path of the login resource on the console's domain. A request reaches this resource only after the user has been
+     * authenticated. No other resource receives all request headers.
+     */
     public static final String LOGIN = "/login";
 }

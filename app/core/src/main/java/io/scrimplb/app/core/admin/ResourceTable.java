@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds what answers a request. Immutable. */
+/** Maps the method and path of an admin request to the page that handles it. Immutable. */
 final class ResourceTable {
     private final List<Entry> entries;
 
@@ -23,13 +23,13 @@ final class ResourceTable {
     }
 
     /**
-     * Something with a path.
+     * An entry of the table.
      *
-     * @param method, path, access as those of a {@link Resource}
+     * <p>The components {@code method}, {@code path} and {@code access} have the same meaning as in {@link Resource}.
      */
     record Page(String method, String path, Access access, Responder responder) {}
 
-    /** Called on the event loop, so it must not block. */
+    /** Handles a request. It is called on the event loop and must not block. */
     @FunctionalInterface
     interface Responder {
         HandlerResult answer(AdminRequest request);
@@ -41,10 +41,10 @@ final class ResourceTable {
     record Match(Page page, Map<String, String> variables) {}
 
     /**
-     * Finds the page for a request. If several fit, the one with the fewest variables.
+     * Finds the page for a request. If several pages match, the page with the fewest path variables wins.
      *
-     * @param method HEAD finds the page for GET
-     * @param path as the client sent it, without the query; must be valid in a URI
+     * @param method the HTTP method; HEAD is treated as GET
+     * @param path the path as the client sent it, without the query; must be a valid URI path
      */
     Optional<Match> find(String method, String path) {
         String wanted = method.equals("HEAD") ? "GET" : method;
@@ -53,7 +53,7 @@ final class ResourceTable {
                 .min(Comparator.comparingInt(match -> match.variables().size()));
     }
 
-    /** The answer if {@link #find} finds nothing. */
+    /** Returns the 404 or 405 error for a request that {@link #find} did not match. */
     RequestRefusedException notFound(String path) {
         Set<String> methods =
                 matches(path).map(match -> match.page().method()).collect(Collectors.toCollection(TreeSet::new));
@@ -89,9 +89,10 @@ final class ResourceTable {
         for (int i = 0; i < template.size(); i++) {
             String part = template.get(i);
             if (part.startsWith("{")) {
-                // In a path, unlike in a query, a plus sign is no space.
+                // Escape "+" first. The decoder would turn it into a space, which is right for a query but wrong for a
+                // path.
                 String value = QueryStringDecoder.decodeComponent(asked.get(i).replace("+", "%2B"));
-                // No name has these, and they could forge lines in a log.
+                // Reject control characters, because a client could use them to forge log lines.
                 if (value.isEmpty() || value.chars().anyMatch(Character::isISOControl)) {
                     return Optional.empty();
                 }

@@ -11,28 +11,32 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Threads for the handlers of resources, which may block for seconds. Operators have threads of their own, so that no
- * other client can keep them from their work. The others cannot take all threads from each other. Requests wait for
- * their turn, because many servers may announce an application with the same token in the same second. Thread-safe.
+ * Two thread pools for admin API handlers, which may block for several seconds. Thread-safe.
+ *
+ * <p>One pool is reserved for operators, so that nobody can starve them. All other clients share the second pool, and
+ * none of them may occupy all its threads.
+ *
+ * <p>Excess requests wait in a queue, because bursts are normal: many servers may announce an application at once with
+ * the same token.
  */
 final class ResourceWorkers implements AutoCloseable {
-    /** For operators, and the same for all others. */
+    /** Number of threads in each of the two pools. */
     static final int THREADS = 16;
     /**
-     * Requests of operators that wait or are being answered, and the same for all others. Further ones get 503. Each has a
-     * connection, and a head of 16 KiB at most.
+     * Maximum number of queued and running requests per pool. Additional requests get status 503. Each request holds a
+     * connection and a head of up to 16 KiB.
      */
     static final int MAX_REQUESTS = 400;
-    /** The same for one other client, by its name. */
+    /** Maximum number of queued and running requests per caller name, for callers other than operators. */
     static final int MAX_PER_NAME = MAX_REQUESTS / 2;
     /**
-     * A client with fewer requests than these may exceed the limits for all, up to twice as much. So two clients that use up
-     * everything do not keep a third one from renewing an announcement.
+     * A client with fewer pending requests than this may fill the pool to twice its normal limits. Without this
+     * reserve, two busy clients could fill the pool and lock out a third that has a single request.
      */
     static final int FEW = 8;
-    /** Threads for one other client. */
+    /** Maximum number of threads per caller name, for callers other than operators. */
     static final int THREADS_PER_NAME = THREADS / 2;
-    /** Bytes in the bodies of all these requests. */
+    /** Maximum total size of the bodies of a pool's queued and running requests. */
     static final int MAX_BODY_BYTES = 4 << 20;
 
     private static final long IDLE_SECONDS = 30;
@@ -41,9 +45,9 @@ final class ResourceWorkers implements AutoCloseable {
     private final Pool others = new Pool("scrimp-admin-clients", THREADS_PER_NAME, MAX_PER_NAME);
 
     /**
-     * Runs a task soon. Returns false if too many wait already.
+     * Submits a task. Returns false if too many tasks are already queued.
      *
-     * @param bodyBytes size of the body that the task holds
+     * @param bodyBytes the size of the request body that the task retains
      */
     boolean execute(Caller caller, int bodyBytes, Runnable task) {
         return (caller.access() == Access.OPERATE ? operators : others)
@@ -65,7 +69,7 @@ final class ResourceWorkers implements AutoCloseable {
         private int bodyBytes;
     }
 
-    /** Some threads, and what waits for them. Its fields are guarded by its lock. */
+    /** A thread pool and its queued requests. The fields are guarded by the pool's monitor. */
     private static final class Pool {
         private final ThreadPoolExecutor threads;
         private final int threadsPerName;
@@ -77,7 +81,7 @@ final class ResourceWorkers implements AutoCloseable {
         Pool(String name, int threadsPerName, int maxPerName) {
             this.threadsPerName = threadsPerName;
             this.maxPerName = maxPerName;
-            // The threads end when there are no requests.
+            // Idle threads terminate.
             threads = new ThreadPoolExecutor(
                     THREADS,
                     THREADS,
@@ -112,7 +116,7 @@ final class ResourceWorkers implements AutoCloseable {
             return true;
         }
 
-        /** @return false if the pool is closed */
+        /** Submits a task to the executor. Returns false if the pool is closed. */
         private boolean start(String name, Client client, Task task) {
             try {
                 threads.execute(() -> run(name, client, task));
@@ -136,8 +140,8 @@ final class ResourceWorkers implements AutoCloseable {
             client.bodyBytes -= task.bodyBytes;
             Task next = client.waiting.poll();
             if (next != null) {
-                // At the end of the queue, so that clients take turns. This thread looks there next, so the system need
-                // not start another one.
+                // Put this client's next task at the end of the executor's queue, so that clients take turns. Bypass
+                // execute(), which might start another thread although this one is about to become free.
                 threads.getQueue().add(() -> run(name, client, next));
                 return;
             }

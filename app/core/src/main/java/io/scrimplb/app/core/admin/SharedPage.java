@@ -7,11 +7,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A page that takes some time to make, such as the metrics. It is made once for all clients that wait for it, so that
- * many requests cost little more than one. A client never gets a page that was started before its request. Thread-safe.
+ * A page that is expensive to generate, such as the metrics. It is generated once for all waiting clients, so many
+ * concurrent requests cost little more than one. A client never receives a page whose generation started before its
+ * request. Thread-safe.
  */
 final class SharedPage implements HandlerResult.Later {
-    /** Clients that can wait at a time; others get an error. */
+    /** Maximum number of waiting clients. Additional clients get an error. */
     static final int MAX_WAITING = 256;
 
     private final Supplier<Reply> maker;
@@ -57,7 +58,10 @@ final class SharedPage implements HandlerResult.Later {
         }
     }
 
-    /** If no thread can be started, this throws, and the next request tries again. The caller holds the lock. */
+    /**
+     * Starts generating the page unless that is already in progress. If no thread can be started, this method throws
+     * and the next request retries. The caller must hold the lock.
+     */
     private void startIfIdle() {
         if (!busy) {
             workers.execute(this::make);

@@ -1,11 +1,13 @@
 /**
- * The HTTP server of the admin address. {@link AdminServer} is the entry. Other packages give it what it shows: their
- * {@link Resource}s, and the {@linkplain AdminSources pages} that every process has. It knows nothing of them.
+ * The HTTP server for the admin address. The entry point is {@link AdminServer}. Other packages supply the content as
+ * {@link Resource}s and as the {@linkplain AdminSources standard pages} of every process; this package does not depend
+ * on them.
  *
- * <p>It is for operators and their tools, not for the public. By default it listens on the loopback address; any other
- * address needs a token, and so does every change that does not come through the Unix socket. {@link AdminHandler} decides about each request, with {@link Authentication}, {@link HostGuard}
- * and {@link OriginGuard}. {@link ConnectionLimits} and {@link ResourceWorkers} keep it available when clients hold
- * connections open or ask for much.
+ * <p>The server is meant for operators and their tools, not for the public. By default it listens on the loopback
+ * address. Any other address requires a token, as does every change that is not made through the Unix socket. {@link
+ * AdminHandler} checks each request using {@link Authentication}, {@link HostGuard} and {@link OriginGuard}. {@link
+ * ConnectionLimits} and {@link ResourceWorkers} keep the server available when clients hold connections open or send
+ * many requests.
  */
 @NullMarked
 package io.scrimplb.app.core.admin;

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Saves a change of a document, or only shows its effect, and writes the answer. Thread-safe. */
+/** Saves or previews a change to a configuration document and builds the API response. Thread-safe. */
 final class ConfigChanges {
     private final ConfigStore store;
     private final ConfigurationRules rules;
@@ -32,9 +32,9 @@ final class ConfigChanges {
     }
 
     /**
-     * The revision that {@code If-Match} asks for; empty without the header.
+     * Returns the revision required by {@code If-Match}, or empty if the header is absent or {@code *}.
      *
-     * @throws StoreException if it asks for any revision, and there is none
+     * @throws StoreException if the header is {@code *} and the document does not exist
      */
     Optional<String> expected(AdminRequest request, DocumentKey key) throws StoreException {
         if (request.ifMatch().isEmpty()) {
@@ -51,11 +51,11 @@ final class ConfigChanges {
     }
 
     /**
-     * The revision that a change builds on. The store refuses the change if the document has another one by then. Otherwise the change would
-     * undo what came in between.
+     * Returns the id of the revision on which a change is based. The store rejects the change if the document has moved
+     * on since then, which prevents lost updates.
      *
-     * @param read the revision from which the new content is made; empty if there is none
-     * @throws StoreException if {@code If-Match} asks for another one
+     * @param read the revision from which the new content was derived, if any
+     * @throws StoreException if {@code If-Match} requires a different revision
      */
     Optional<String> basis(AdminRequest request, DocumentKey key, Optional<Revision> read) throws StoreException {
         check(expected(request, key), key, read);
@@ -75,10 +75,10 @@ final class ConfigChanges {
     }
 
     /**
-     * Saves a change. With {@code dry-run=true}, only tells what it would do.
+     * Saves a change, or only reports its effects if the request has {@code dry-run=true}.
      *
-     * @param content a JSON object; empty to delete the document
-     * @param decides ids of conflicts that are decided
+     * @param content a JSON object, or empty to delete the document
+     * @param decides the ids of the conflicts that the change resolves
      * @param expected see {@link Edit#expected}
      */
     Reply save(
@@ -91,7 +91,11 @@ final class ConfigChanges {
         return save(request, key, content, decides, expected, List.of());
     }
 
-    /** @param patched see {@link Edit#patched} */
+    /**
+     * Saves or previews a change that results from a patch.
+     *
+     * @param patched see {@link Edit#patched}
+     */
     Reply save(
             AdminRequest request,
             DocumentKey key,
@@ -115,7 +119,8 @@ final class ConfigChanges {
                 ? Optional.of(dryRun(before, candidate, key, effects))
                 : Confirmation.refusal(request, effects);
         if (unsaved.isPresent()) {
-            // The store would have checked both.
+            // This change will not be saved, so the store never checks it. Run the same checks here, so that the caller
+            // gets the same errors as for a real change.
             check(
                     expected,
                     key,

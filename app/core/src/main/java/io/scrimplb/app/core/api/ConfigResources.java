@@ -28,22 +28,24 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The documents of the shared configuration, their revisions and conflicts: {@code /api/v1/config}. Thread-safe.
+ * Implements {@code /api/v1/config}, which exposes the documents of the shared configuration with their revisions and
+ * conflicts. Thread-safe.
  *
- * <p>The {@code ETag} of a document is its revision. With {@code If-Match}, a change is refused if somebody else was faster.
+ * <p>The {@code ETag} of a document is its revision id. A change with {@code If-Match} is rejected if the document was
+ * modified in the meantime.
  */
 public final class ConfigResources {
     private static final String ALL = "/api/v1/config";
     private static final String ONE = ALL + "/{kind}/{name}";
     private static final String REVISION = "revision";
 
-    /** How often a patch is applied again because the document was changed in the meantime. */
+    /** Maximum number of attempts to apply a patch when the document is modified concurrently. */
     private static final int MAX_TRIES = 10;
 
     /**
      * The names of the load balancers that share the configuration.
      *
-     * @param unreachable those that have vanished from the cluster and may still serve clients
+     * @param unreachable the load balancers that have disappeared from the cluster but may still be serving clients
      */
     public record LoadBalancers(List<String> present, List<String> away, List<String> unreachable) {}
 
@@ -61,8 +63,8 @@ public final class ConfigResources {
         return List.of(
                 new Resource("GET", ALL, Access.READ, request -> list(request)),
                 resource("GET", ONE + "/revisions", Access.READ, this::revisions),
-                // Documents can contain secrets, such as headers for an application. /api/v1/effective-config masks
-                // them.
+                // Reading a document requires operator access, because documents can contain secrets, such as header
+                // values for an application. /api/v1/effective-config shows the settings with secrets masked.
                 operate("GET", ONE, this::read),
                 operate("GET", ONE + "/revisions/{revision}", this::revision),
                 operate("GET", ONE + "/conflicts", this::conflicts),
@@ -175,7 +177,10 @@ public final class ConfigResources {
         return document;
     }
 
-    /** A revision with its content, and what it changed: compared with its parent, or with the parameter {@code compare}. */
+    /**
+     * Returns a revision with its content and a diff against its parent, or against the revision given in the {@code
+     * compare} parameter.
+     */
     private Reply revision(AdminRequest request, DocumentKey key) {
         Revision revision = find(key, request.variable(REVISION));
         Optional<String> other = request.parameter("compare")
@@ -195,7 +200,8 @@ public final class ConfigResources {
     }
 
     private Optional<Revision> known(DocumentKey key, String id) {
-        // A conflict is shown with the content that taking it would give.
+        // Search the conflicts before the history. Their copy of a revision has the content that would result from
+        // accepting the conflict, which is what the user should see.
         return Stream.concat(document(key).conflicts().stream(), store.history(key).stream())
                 .filter(revision -> revision.id().equals(id))
                 .findFirst();
@@ -207,7 +213,7 @@ public final class ConfigResources {
                         + key + "/revisions lists the available revisions"));
     }
 
-    /** The conflicts of a document, each with what it would change. */
+    /** Returns the conflicts of a document, each with a diff against the current revision. */
     private Reply conflicts(AdminRequest request, DocumentKey key) {
         Document document = document(key);
         ObjectNode json = JsonNodeFactory.instance.objectNode();
@@ -236,7 +242,7 @@ public final class ConfigResources {
         return changes.save(request, key, Optional.empty(), Set.of(), changes.expected(request, key));
     }
 
-    /** Changes some fields (RFC 7396). Creates the document if there is none. */
+    /** Applies a JSON merge patch (RFC 7396), creating the document if it does not exist. */
     private Reply patch(AdminRequest request, DocumentKey key) throws StoreException {
         ObjectNode patch = DocumentContent.read(request.text());
         boolean repeats = changes.expected(request, key).isEmpty();
@@ -259,8 +265,8 @@ public final class ConfigResources {
     }
 
     /**
-     * Brings back the content of a revision; without the parameter, that before the last change. A conflict that is brought back is
-     * decided.
+     * Restores the content of the requested revision, or undoes the last change if no revision is given. Restoring a
+     * conflicting revision resolves that conflict.
      */
     private Reply revert(AdminRequest request, DocumentKey key) throws StoreException {
         Document document = document(key);
@@ -279,7 +285,7 @@ public final class ConfigResources {
                 changes.basis(request, key, Optional.of(document.current())));
     }
 
-    /** The id of the revision before the last change of the content; empty if that has created the document. */
+    /** Returns the id of the revision before the last content change, or empty if that change created the document. */
     private Optional<String> beforeLastChange(DocumentKey key, Revision current) {
         Optional<String> parent = current.parents().stream().findFirst();
         return parent.flatMap(id -> known(key, id))
@@ -288,7 +294,7 @@ public final class ConfigResources {
                 .orElse(parent);
     }
 
-    /** Decides a conflict: the current revision stays. */
+    /** Resolves a conflict in favour of the current revision. */
     private Reply dismiss(AdminRequest request, DocumentKey key) throws StoreException {
         Revision current = document(key).current();
         return changes.save(

@@ -12,9 +12,12 @@ import io.scrimplb.seed.io.JsonBinding;
 import java.util.List;
 import java.util.Optional;
 
-/** The parameters {@code dry-run} and {@code confirm}, and the effects in an answer. They are the same for every change. */
+/**
+ * Handles the {@code dry-run} and {@code confirm} parameters and reports the effects of a change, uniformly for all
+ * modifying requests.
+ */
 public final class Confirmation {
-    /** In the line of a refusal. A dry run names all. */
+    /** Maximum number of effects listed when an unconfirmed change is rejected. A dry run lists all effects. */
     private static final int MAX_NAMED = 3;
 
     /**
@@ -40,7 +43,10 @@ public final class Confirmation {
 
     private Confirmation() {}
 
-    /** Who writes {@code dry-run=1} wants no change either. */
+    /**
+     * Returns whether the request is a dry run. Any value except {@code false} means yes, so that a request with {@code
+     * dry-run=1} does not make a real change.
+     */
     public static boolean isDryRun(AdminRequest request) {
         return !request.parameter("dry-run").orElse("false").equals("false");
     }
@@ -49,7 +55,9 @@ public final class Confirmation {
         return request.parameter("confirm").filter("true"::equals).isPresent();
     }
 
-    /** The answer to a change that needs a confirmation and has none; empty if it may go on. */
+    /**
+     * Returns the error response for a change that lacks a required confirmation, or empty if the change may proceed.
+     */
     public static Optional<Reply> refusal(AdminRequest request, Effects effects) {
         return effects.needsConfirmation() && !isGiven(request)
                 ? Optional.of(Reply.text(

@@ -36,7 +36,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Invitations, tokens, revocation and the rotation of the secret. Thread-safe. */
+/** The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe. */
 public final class CredentialResources {
     public static final String TOKENS = "/api/v1/tokens";
     public static final String INVITATIONS = "/api/v1/invitations";
@@ -49,19 +49,27 @@ public final class CredentialResources {
     /** The response to {@code GET /api/v1/tokens}. */
     public record Tokens(List<Token> tokens) {}
 
-    /** @param kind {@code token}, {@code invitation}, {@code link} or {@code session} */
+    /**
+     * An entry in the list of tokens.
+     *
+     * @param kind {@code token}, {@code invitation}, {@code link} or {@code session}
+     */
     public record Token(
             String id, String name, String kind, String role, Optional<Instant> expires, ClaimsJson.Texts limits) {}
 
     /**
-     * A new invitation.
+     * The response for a new invitation.
      *
-     * @param command what to run on the invited machine
-     * @param hosts where that machine looks for the load balancers
+     * @param command the command to run on the invited machine
+     * @param hosts the addresses at which that machine looks for the load balancers
      */
     public record Invited(String invitation, String command, String id, Instant expires, List<String> hosts) {}
 
-    /** @param rotated whether the cluster has got a new secret, because the revoked member had the old one */
+    /**
+     * The response to a revocation.
+     *
+     * @param rotated whether the cluster secret was rotated because the revoked member knew it
+     */
     public record Revoked(String revoked, boolean rotated) {}
 
     private final AccessControl access;
@@ -146,7 +154,10 @@ public final class CredentialResources {
         return Reply.jsonLine(200, new Tokens(tokens));
     }
 
-    /** Whoever can invite can get the secret, which would outlast their own token. */
+    /**
+     * Creates an invitation for a new machine. A caller that has only an API token is refused. Such a caller could
+     * otherwise redeem the invitation, obtain the cluster secret, and keep access after the token has expired.
+     */
     private CompletableFuture<Reply> invite(Caller caller, JsonNode body) {
         if (!caller.ownsProcess()) {
             return CompletableFuture.completedFuture(Reply.text(
@@ -189,7 +200,7 @@ public final class CredentialResources {
                 });
     }
 
-    /** Lists a token that {@code scrimp token create} has signed. */
+    /** Adds a token signed by {@code scrimp token create} to the list of issued tokens. */
     private CompletableFuture<Reply> register(Caller caller, JsonNode body) throws SecretException {
         String text = body.path("token").asText();
         CompletableFuture<Optional<Replication>> listed;

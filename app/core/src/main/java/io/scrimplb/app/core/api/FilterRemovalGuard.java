@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** PUT and PATCH replace the whole list of filters in a document. Who sends one more filter must not drop the others unawares. */
+/**
+ * Prevents the accidental removal of protective filters. PUT and PATCH replace a document's entire filter list, so a
+ * client that sends only a new filter would otherwise drop the existing filters without noticing.
+ */
 final class FilterRemovalGuard {
     private static final String PARAMETER = "remove-filters";
     private static final String FILTERS = "filters";
@@ -21,10 +24,12 @@ final class FilterRemovalGuard {
     private FilterRemovalGuard() {}
 
     /**
-     * Checks a change of a document. A request that sets {@code filters} to null or to an empty list names all of them.
+     * Checks a change to a document. Setting {@code filters} to null or an empty list counts as explicitly removing all
+     * filters.
      *
-     * @param sent the body of the request
-     * @throws StoreException if the document loses a filter that protects the application, and the request does not name it
+     * @param sent the request body
+     * @throws StoreException if the change drops a filter that protects the application, and the request does not ask
+     *     for its removal
      */
     static void check(AdminRequest request, JsonNode sent, JsonNode before, JsonNode after) throws StoreException {
         for (Map.Entry<String, JsonNode> setting : before.properties()) {
@@ -52,7 +57,8 @@ final class FilterRemovalGuard {
         if (!replacedHeaders(after).containsAll(replacedHeaders(before))) {
             dropped.add(HEADERS);
         }
-        // A name that the document has already is meant for the settings below it.
+        // Collect the filters that this request explicitly removes through "remove-filters". Ignore names that the
+        // document already listed there, because they were added earlier to turn off inherited filters.
         List<String> named = new ArrayList<>(texts(sent.path(PARAMETER)));
         named.removeAll(texts(before.path(PARAMETER)));
         named.addAll(List.of(request.parameter(PARAMETER).orElse("").split(",", -1)));
@@ -71,7 +77,9 @@ final class FilterRemovalGuard {
                 .count();
     }
 
-    /** The headers that clients cannot send. */
+    /**
+     * Returns the request headers that the document's filters set or remove, and that clients therefore cannot supply.
+     */
     private static Set<String> replacedHeaders(JsonNode document) {
         Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         for (JsonNode filter : document.path(FILTERS)) {
@@ -82,7 +90,7 @@ final class FilterRemovalGuard {
         return names;
     }
 
-    /** A list with one element may be written without brackets. */
+    /** Returns the strings of a JSON array. A single string is treated as a one-element array. */
     private static List<String> texts(JsonNode list) {
         return list.isTextual()
                 ? List.of(list.asText())

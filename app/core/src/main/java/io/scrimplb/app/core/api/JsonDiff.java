@@ -5,14 +5,18 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.TreeSet;
 
-/** Tells how two JSON objects differ, as a list of {@code {"path":"/weight","from":1,"to":2}}. */
+/**
+ * Computes the differences between two JSON objects as a list of entries such as {@code
+ * {"path":"/weight","from":1,"to":2}}.
+ */
 final class JsonDiff {
     private JsonDiff() {}
 
     /**
-     * Compares two objects. Paths are JSON pointers (RFC 6901). A list that differs is shown as a whole.
+     * Compares two objects. Paths are JSON pointers (RFC 6901). A changed array is reported as a whole.
      *
-     * @param changes gets the differences; without {@code from} for a new field, and without {@code to} for a removed one
+     * @param changes receives the differences; {@code from} is omitted for an added field and {@code to} for a removed
+     *     field
      */
     static void write(ObjectNode before, ObjectNode after, ArrayNode changes) {
         write("", before, after, changes);

@@ -13,20 +13,22 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The level of this program's own log lines, which can be changed for a while. Those of libraries stay as they are: Netty's show what clients
- * send. Thread-safe.
+ * Temporarily changes the level of this program's own loggers. Library loggers are not affected, because Netty's would
+ * log client data. Thread-safe.
  *
- * <p>SLF4J can only read levels, so this class sets the fields of slf4j-simple in which they are.
+ * <p>SLF4J has no API for setting levels, so this class sets the fields of slf4j-simple by reflection.
  */
 public final class LogLevel {
-    /** Loggers that are created later look for their level in the property with their longest prefix. */
+    /**
+     * Loggers created later take their level from the system property that matches the longest prefix of their name.
+     */
     private static final String PROPERTY = "org.slf4j.simpleLogger.log.";
 
     private static final String OWN = "io.scrimplb";
     private static final Logger log = LoggerFactory.getLogger(LogLevel.class);
 
     private final ILoggerFactory factory;
-    /** The levels before the first change; empty while there is none. */
+    /** The original level of each logger. Empty while no override is active. */
     private final Map<Logger, Integer> before = new HashMap<>();
 
     private final Worker worker = Worker.named("log-level");
@@ -41,7 +43,7 @@ public final class LogLevel {
         this.factory = factory;
     }
 
-    /** The lowest level that is logged now. */
+    /** Returns the lowest level that is currently logged. */
     public synchronized Level current() {
         for (Level level : new Level[] {Level.TRACE, Level.DEBUG, Level.INFO, Level.WARN}) {
             if (log.isEnabledForLevel(level)) {
@@ -51,16 +53,16 @@ public final class LogLevel {
         return Level.ERROR;
     }
 
-    /** When the last change ends by itself; empty if nothing is changed. */
+    /** Returns when the current override expires, or empty if none is active. */
     public synchronized Optional<Instant> end() {
         return end;
     }
 
     /**
-     * Changes the level.
+     * Overrides the log level temporarily.
      *
-     * @param time after which the level is as before, positive
-     * @return false if the log has another implementation, as in tests of other programs
+     * @param time how long the override lasts; must be positive
+     * @return false if a different logging implementation is in use, as in the tests of other programs
      */
     public synchronized boolean set(Level level, Duration time) {
         Instant over = Instant.now().plus(time);
@@ -68,7 +70,8 @@ public final class LogLevel {
             for (Logger logger : loggers().values()) {
                 if (logger.getName().startsWith(OWN)) {
                     Field field = level(logger);
-                    // A logger that was created during an earlier change never had the usual level.
+                    // Save the logger's level for restoring later, unless an override is already active. The current
+                    // level would then be the temporary one.
                     if (end.isEmpty()) {
                         before.putIfAbsent(logger, field.getInt(logger));
                     }
@@ -92,7 +95,7 @@ public final class LogLevel {
         }
     }
 
-    /** Ends a change before its time, and logs that. */
+    /** Cancels the current override, if any, and logs a message about it. */
     public synchronized void reset() {
         if (end.isPresent()) {
             restore();
@@ -100,7 +103,7 @@ public final class LogLevel {
         }
     }
 
-    /** Ends a change before its time. */
+    /** Cancels the current override and restores the original levels. */
     public synchronized void restore() {
         expiry.cancel();
         end = Optional.empty();

@@ -34,7 +34,7 @@ public record MachineEntry(
         Optional<String> shownWith,
         Optional<Instant> lastSeen) {
     public static final String UP = "up";
-    /** The machine is connected, but has not yet got the present cluster secret. */
+    /** The machine is connected but has not yet received the current cluster secret. */
     public static final String OLD_SECRET = "old-secret";
 
     public static final String AWAY = "away";
@@ -43,11 +43,12 @@ public record MachineEntry(
     public record Listing(List<MachineEntry> machines) {}
 
     /**
-     * What a connected machine is doing.
+     * The current activity of a connected machine.
      *
-     * @param applications the first few names
-     * @param path how requests reach it: {@code tunnel}, {@code local} or {@code direct}
-     * @param cpu used share, from 0 to 1, as is {@code memory}
+     * @param applications the names of its first few applications
+     * @param path how requests reach the machine: {@code tunnel}, {@code local} or {@code direct}
+     * @param cpu the CPU utilization, from 0 to 1
+     * @param memory the memory utilization, from 0 to 1
      */
     public record Activity(
             String member,

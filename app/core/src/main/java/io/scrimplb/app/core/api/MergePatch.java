@@ -9,7 +9,10 @@ import java.util.List;
 final class MergePatch {
     private MergePatch() {}
 
-    /** A copy of an object with the fields of a patch. A null removes a field, and an object changes only its own fields. */
+    /**
+     * Returns a patched copy of {@code target}. A null value removes a field, and nested objects are merged
+     * recursively.
+     */
     static ObjectNode apply(ObjectNode target, ObjectNode patch) {
         ObjectNode merged = target.deepCopy();
         patch.fields().forEachRemaining(entry -> {
@@ -27,7 +30,7 @@ final class MergePatch {
         return merged;
     }
 
-    /** The keys that a patch sets or removes, as JSON pointers (RFC 6901). */
+    /** Returns the keys that a patch sets or removes, as JSON pointers (RFC 6901). */
     static List<String> keys(JsonNode patch) {
         if (!patch.isObject() || patch.isEmpty()) {
             return List.of("");

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** What operators can do with the process that they ask, and only with that one: its log level. Thread-safe. */
+/** The admin resources for the log level. They affect only the process that receives the request. Thread-safe. */
 public final class ProcessResources {
     private static final Logger log = LoggerFactory.getLogger(ProcessResources.class);
 
@@ -30,7 +30,7 @@ public final class ProcessResources {
     private static final Key<Level> LEVEL = Key.of(
                     "level", ScalarTypes.choice("level", Level.class), "Lowest level that is logged.")
             .mandatory();
-    /** Debug lines may fill a disk if somebody forgets them. */
+    /** How long a changed log level lasts. It always expires, because forgotten debug logging can fill the disk. */
     private static final Key<Duration> TIME = Key.of(
                     "for",
                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)),
@@ -39,7 +39,11 @@ public final class ProcessResources {
 
     private static final ObjectType BODY = ObjectType.optional(LEVEL, TIME);
 
-    /** @param until when the level returns to the configured one */
+    /**
+     * The current log level.
+     *
+     * @param until when the configured level will be restored
+     */
     private record Current(Level level, Optional<Instant> until) {}
 
     private final LogLevel level;

@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code /api/v1/reload}: makes the process that is asked read its configuration again. Stateless. */
+/** Implements {@code /api/v1/reload}, which makes the receiving process reload its configuration. Stateless. */
 public final class ReloadResource {
     public static final String PATH = "/api/v1/reload";
 
-    /** The status if the configuration has mistakes. */
+    /** The HTTP status returned if the configuration has errors. */
     public static final int INVALID = 422;
 
     private static final Logger log = LoggerFactory.getLogger(ReloadResource.class);

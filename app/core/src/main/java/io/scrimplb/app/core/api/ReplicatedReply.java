@@ -8,16 +8,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The part of a response that says which load balancers have stored a change.
+ * The part of a response that reports which load balancers have stored a change.
  *
- * @param provisional whether too few of them have stored it
- * @param missing the reason for each load balancer that has not stored it
+ * @param provisional whether too few load balancers have stored the change
+ * @param missing the load balancers that have not stored the change, each with the reason
  */
 public record ReplicatedReply(String message, boolean provisional, List<String> savedOn, Map<String, String> missing) {
     /**
-     * Answers with 200, or with 202 if the change is provisional.
+     * Creates a response with status 200, or 202 if the change is provisional.
      *
-     * @param body the other fields of the response, as a record, or as an {@code ObjectNode} to which these fields are added
+     * @param body the other response fields, as a record or an {@code ObjectNode}. An {@code ObjectNode} is modified in
+     *     place
      */
     public static Reply of(Replication replication, Object body) {
         ObjectNode json = (ObjectNode) JsonBinding.STANDARD.toTree(body, Object.class);

@@ -7,11 +7,11 @@ import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.Provenance;
 import io.scrimplb.app.core.store.Revision;
 
-/** How the API writes revisions. */
+/** Converts revisions to JSON for the admin API. */
 final class RevisionJson {
     private RevisionJson() {}
 
-    /** Everything but the content. */
+    /** Writes the metadata of a revision, without its content. */
     static void write(Revision revision, ObjectNode json) {
         json.put("revision", revision.id());
         json.put("number", revision.number());
@@ -28,19 +28,20 @@ final class RevisionJson {
         if (document.conflicts().stream().anyMatch(conflict -> conflict.id().equals(revision.id()))) {
             return "conflict";
         }
-        // Somebody wrote it into the database, but it is not valid.
+        // Report "refused" for an edit that is newer than the current revision but not in effect. This happens when
+        // somebody writes invalid content directly to the database.
         boolean refused = document.conflicts().isEmpty()
                 && revision.provenance().equals(Provenance.EDIT)
                 && revision.number() > document.current().number();
         return refused ? "refused" : "replaced";
     }
 
-    /** An empty object if the document was deleted. */
+    /** Returns the content of a revision, or an empty object if the revision deletes the document. */
     static ObjectNode content(Revision revision) {
         return revision.content().map(DocumentContent::read).orElseGet(JsonNodeFactory.instance::objectNode);
     }
 
-    /** The value of the header {@code ETag}. */
+    /** Returns the {@code ETag} header value for a revision. */
     static String tag(Revision revision) {
         return '"' + revision.id() + '"';
     }

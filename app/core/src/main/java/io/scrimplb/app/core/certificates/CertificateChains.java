@@ -24,12 +24,12 @@ public final class CertificateChains {
 
     private CertificateChains() {}
 
-    /** Certificates of authorities from PEM text; the order does not matter. */
+    /** Parses CA certificates, in any order, from PEM text. */
     public static List<X509Certificate> authorities(String pem) throws PemException {
         return read(pem.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** All certificates of a file in their order, without duplicates. At least one. */
+    /** Returns the certificates of a PEM file in file order, without duplicates. The result is never empty. */
     public static List<X509Certificate> read(byte[] file) throws PemException {
         List<Pem.Block> blocks = Pem.blocks(file);
         Set<X509Certificate> found = new LinkedHashSet<>();
@@ -60,14 +60,14 @@ public final class CertificateChains {
     }
 
     /**
-     * A chain in the order for clients.
+     * A chain in the order in which it is sent to clients.
      *
-     * @param certificates the server's first, each signed by the next one
-     * @param rearranged whether the file has another order, or certificates that do not belong to the chain
+     * @param certificates the server certificate first, with each certificate followed by its issuer
+     * @param rearranged whether the file had a different order or contained unrelated certificates
      */
     record Ordered(List<X509Certificate> certificates, boolean rearranged) {}
 
-    /** The chain for a key, out of the certificates of a file; empty if no certificate belongs to the key. */
+    /** Builds the chain for a key from the given certificates. Returns empty if no certificate matches the key. */
     static Optional<Ordered> ordered(List<X509Certificate> there, PrivateKey key) {
         return there.stream()
                 .filter(candidate -> PrivateKeys.belongTogether(key, candidate.getPublicKey()))
@@ -99,7 +99,8 @@ public final class CertificateChains {
                     of.verify(candidate.getPublicKey());
                     return candidate;
                 } catch (GeneralSecurityException another) {
-                    // Another one may fit: authorities renew their keys under the same name.
+                    // This candidate has the issuer's name but not its key. Keep looking, because a CA can have several
+                    // keys under one name.
 
                 }
             }

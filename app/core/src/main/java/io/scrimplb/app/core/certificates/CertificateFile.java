@@ -3,13 +3,16 @@ package io.scrimplb.app.core.certificates;
 import java.nio.file.Path;
 
 /**
- * A certificate that the configuration names. Both paths may be the same.
+ * The files of a configured certificate. Both paths may refer to the same file.
  *
- * @param chain PEM file with the certificate and its intermediates
- * @param key PEM file with the private key
+ * @param chain the PEM file with the certificate and its intermediates
+ * @param key the PEM file with the private key
  */
 public record CertificateFile(Path chain, Path key) {
-    /** Its name in log, status and metrics: the path, or the end of a long path. */
+    /**
+     * Returns the name shown in logs, status and metrics. This is the path of the chain file, truncated at the start if
+     * it is too long.
+     */
     public String name() {
         String text = chain.toString();
         return text.length() <= CertificateEntry.MAX_NAME_CHARACTERS

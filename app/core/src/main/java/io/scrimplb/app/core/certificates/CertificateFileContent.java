@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 
-/** The content of the two files of a certificate, read at one moment. */
+/** A snapshot of the contents of a certificate's chain file and key file. */
 public final class CertificateFileContent {
     private final CertificateFile file;
     private final byte[] chain;
@@ -37,7 +37,7 @@ public final class CertificateFileContent {
             notes = List.copyOf(notes);
         }
 
-        /** The warnings, including one if the certificate has expired, expires soon or is not valid yet. */
+        /** Returns the warnings, adding one if the certificate has expired, expires soon or is not yet valid. */
         public List<String> notes(Instant now) {
             List<String> all = new ArrayList<>(notes);
             CertificateRegistry.dateProblem(
@@ -47,7 +47,7 @@ public final class CertificateFileContent {
         }
     }
 
-    /** Why each of these files cannot be read; empty if both can. */
+    /** Returns an error for each file that cannot be read, or an empty list if both files are readable. */
     public static List<CertificateFileException> obstacles(CertificateFile file) {
         List<CertificateFileException> found = new ArrayList<>();
         for (Path each : new LinkedHashSet<>(List.of(file.chain(), file.key()))) {
@@ -66,7 +66,7 @@ public final class CertificateFileContent {
         return new CertificateFileContent(file, chain, file.key().equals(file.chain()) ? chain : bytes(file.key()));
     }
 
-    /** A digest that changes with the content. */
+    /** Returns a hash of both files, which is used to detect changes. */
     String fingerprint() {
         return JdkCrypto.hex(JdkCrypto.sha256(JdkCrypto.sha256(chain), key));
     }

@@ -3,7 +3,8 @@ package io.scrimplb.app.core.certificates;
 import java.nio.file.Path;
 
 /**
- * A certificate file cannot be used. The message is one line: the path, then the reason. It contains nothing of a key.
+ * Thrown if a certificate file is unusable. The one-line message consists of the path and the reason, and never
+ * contains key material.
  */
 public final class CertificateFileException extends Exception {
     private static final long serialVersionUID = 1;
@@ -17,12 +18,12 @@ public final class CertificateFileException extends Exception {
         this.reason = reason;
     }
 
-    /** The file with the certificate or the one with the key. */
+    /** Returns the path of the unusable certificate file or key file. */
     public Path file() {
         return file;
     }
 
-    /** What is wrong, to be put after the name of the file. */
+    /** Returns the reason, phrased to follow the file name. */
     public String reason() {
         return reason;
     }

@@ -15,11 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the operator's certificate files every few seconds and puts them on the {@link CertificateRegistry}. Also logs a
- * warning when any certificate there is about to expire. Thread-safe.
+ * Polls the configured certificate files every few seconds and updates the {@link CertificateRegistry}. It also logs a
+ * warning when any certificate in the registry is about to expire. Thread-safe.
  */
 public final class CertificateFileWatcher implements AutoCloseable {
-    /** A replaced file is in use after this time. Reading a few kilobytes this often costs next to nothing. */
+    /**
+     * The poll interval, and thus the maximum delay until a replaced file takes effect. The cost of reading a few
+     * kilobytes this often is negligible.
+     */
     static final Duration INTERVAL = Duration.ofSeconds(3);
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateFileWatcher.class);
@@ -42,8 +45,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
     }
 
     /**
-     * Reads these files now and watches them from now on, instead of those given before. If a new content cannot be
-     * used, the previous certificate stays in use.
+     * Replaces the set of watched files and reads them immediately. If a file's new content is unusable, the previous
+     * certificate stays in use.
      */
     public void follow(List<CertificateFile> files) {
         synchronized (lock) {
@@ -51,7 +54,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
             files.forEach(file -> next.put(file, watched.getOrDefault(file, new WatchedCertificate(file))));
             watched = next;
             poll(true);
-            // Needed without files too: ordered certificates may expire.
+            // Poll even if no files are configured, because each poll also checks whether ACME certificates are about
+            // to expire.
             if (!polling) {
                 polling = true;
                 worker.every(interval, this::tick);
@@ -73,7 +77,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
         logDates();
     }
 
-    /** Logs each problem once. */
+    /** Logs each problem with a certificate's validity period once. */
     private void logDates() {
         Set<String> now = new HashSet<>();
         for (CertificateStatus status : registry.status()) {
@@ -93,17 +97,17 @@ public final class CertificateFileWatcher implements AutoCloseable {
     }
 
     /**
-     * The state of one certificate in files. Changes are found by content, because file dates and links do not show all
-     * of them. Not thread-safe.
+     * Tracks the files of one certificate. Changes are detected by comparing content, because timestamps and links do
+     * not reveal every change. Not thread-safe.
      *
-     * <p>When a certificate is replaced, the chain and the key are written one after the other. So files that do not
-     * fit together count as broken only if the next look finds the same content.
+     * <p>When a certificate is replaced, the chain and the key are written one after the other. Mismatched files are
+     * therefore reported as broken only if they are unchanged at the next poll.
      */
     private static final class WatchedCertificate {
         private final CertificateFile file;
-        /** Fingerprint of the content that was last accepted or found broken; null before the first look. */
+        /** Fingerprint of the content that was last accepted or reported as broken; null before the first poll. */
         private @Nullable String judged;
-        /** Fingerprint of a content that could not be used at the last look, but may only be half written. */
+        /** Fingerprint of content that was unusable at the last poll but may have been only partly written. */
         private @Nullable String doubtful;
 
         private @Nullable CertificateSpec inUse;
@@ -116,7 +120,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
         /**
          * Reads the files.
          *
-         * @param atOnce whether files that cannot be used count as broken at the first look, as at the start
+         * @param atOnce whether to report unusable files immediately, as at startup, instead of waiting for the next
+         *     poll
          */
         void poll(boolean atOnce) {
             String seen;
@@ -150,10 +155,11 @@ public final class CertificateFileWatcher implements AutoCloseable {
         private void broken(CertificateFileException cause, boolean atOnce) {
             String seen = String.valueOf(cause.getMessage());
             try {
-                // Two broken contents with the same cause may be two steps of one change.
+                // Include the file content in the value that is compared with the last poll. A file that is still being
+                // written can give the same error twice, and must not be reported as broken yet.
                 seen += CertificateFileContent.read(file).fingerprint();
             } catch (CertificateFileException unreadable) {
-                // Only the cause can be compared then.
+                // The files are unreadable, so only the error message can be compared.
             }
             if (seen.equals(judged)) {
                 return;

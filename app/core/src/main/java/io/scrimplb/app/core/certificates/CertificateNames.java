@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** Which hosts a certificate covers. Stateless. */
+/** Determines which hosts a certificate covers. Stateless. */
 public final class CertificateNames {
     private static final int TYPE_DNS = 2;
     private static final int TYPE_IP = 7;
@@ -16,7 +16,7 @@ public final class CertificateNames {
 
     private CertificateNames() {}
 
-    /** The host names and addresses of a certificate (RFC 5280, 4.2.1.6), in lower case. */
+    /** Returns the host names and IP addresses of a certificate (RFC 5280, 4.2.1.6) in lower case. */
     public static List<String> hosts(X509Certificate leaf) {
         List<String> hosts = new ArrayList<>();
         try {
@@ -28,23 +28,23 @@ public final class CertificateNames {
                 }
             }
         } catch (CertificateParsingException unreadable) {
-            // Clients cannot read its names either.
+            // Treat the certificate as covering no hosts, because clients could not parse its names either.
             return List.of();
         }
         return hosts;
     }
 
     /**
-     * The wildcard that covers a host. It stands for exactly one label (RFC 6125, 6.4.3).
+     * Returns the wildcard name that covers a host. A wildcard matches exactly one label (RFC 6125, 6.4.3).
      *
-     * @return empty if the host is a wildcard itself, or has only one label
+     * @return the wildcard name, or an empty string if the host is itself a wildcard or has only one label
      */
     public static String wildcard(String host) {
         int dot = host.indexOf('.');
         return dot > 0 && !host.startsWith(WILDCARD) ? "*" + host.substring(dot) : "";
     }
 
-    /** Whether one of these names covers a host, which may be a wildcard. */
+    /** Returns whether any of {@code names} covers the host. The host may itself be a wildcard. */
     public static boolean covers(Set<String> names, String host) {
         return names.contains(host) || names.contains(wildcard(host));
     }

@@ -20,31 +20,33 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All certificates and challenges of this load balancer, by where they come from. Each source replaces its own
- * certificates as a whole. The proxy is told of each change. Thread-safe.
+ * Holds this load balancer's certificates, grouped by source, and its ACME challenges. A source always replaces all of
+ * its certificates at once. The proxy is notified of every change. Thread-safe.
  */
 public final class CertificateRegistry {
     /**
      * Warn this long before a certificate expires. Automatic renewal comes earlier, after two thirds of the lifetime.
      */
     static final Duration NEAR_END = Duration.ofDays(14);
-    /** Certificates with a short lifetime: warn when this part of it is left, one fifth. */
+    /** For short-lived certificates, the expiry warning starts when one fifth of the lifetime remains. */
     private static final int NEAR_PART = 5;
 
     private static final String SELF_SIGNED = "self-signed";
-    /** Longer than any process runs. */
+    /** Long enough to outlast any process. */
     private static final Duration SELF_SIGNED_LIFETIME = Duration.ofDays(3650);
-    /** For clients whose clocks are slow. */
+    /** The self-signed certificate is backdated by this much for clients whose clocks are behind. */
     private static final Duration SELF_SIGNED_BEFORE = Duration.ofDays(1);
 
-    /** Hosts of one certificate in the status. An authority signs 100 at most. */
+    /**
+     * Maximum number of hosts that the status lists per certificate. A CA issues certificates for at most 100 names.
+     */
     private static final int MAX_HOSTS = 100;
 
     private final Clock clock;
     private final Object lock = new Object();
     private final Map<CertificateSource, List<CertificateEntry>> entries = new EnumMap<>(CertificateSource.class);
     private List<ChallengeSpec> challenges = List.of();
-    /** The certificates that the listener was told last. */
+    /** The certificates most recently passed to the listener. */
     private List<CertificateSpec> shown = List.of();
 
     private @Nullable CertificateSpec selfSigned;
@@ -66,8 +68,8 @@ public final class CertificateRegistry {
     }
 
     /**
-     * Replaces all certificates of a source, including those that are missing. This also updates the order of
-     * certificates that have expired since the last call, whatever their source.
+     * Replaces all entries of a source, including the entries for missing certificates. As a side effect, certificates
+     * of any source that have expired since the last call move to the end of the preference order.
      */
     public void replace(CertificateSource origin, List<CertificateEntry> now) {
         synchronized (lock) {
@@ -94,7 +96,7 @@ public final class CertificateRegistry {
         }
     }
 
-    /** All certificates, including missing ones, for the status; files first. */
+    /** Returns the status of all certificates, including missing ones. Certificates from files come first. */
     public List<CertificateStatus> status() {
         Instant now = clock.instant();
         List<CertificateStatus> shown = new ArrayList<>();
@@ -107,7 +109,7 @@ public final class CertificateRegistry {
         return shown;
     }
 
-    /** Hosts of the certificates from one source that are valid now. */
+    /** Returns the hosts covered by the unexpired certificates from the given source. */
     public Set<String> hostsOfValid(CertificateSource origin) {
         Instant now = clock.instant();
         List<CertificateSpec> there;
@@ -139,9 +141,9 @@ public final class CertificateRegistry {
     }
 
     /**
-     * Moves expired certificates to the end, so that clients get a valid one if there is any. Leaves out those whose
-     * hosts are all covered by valid ones. An expired certificate without a replacement stays: clients can decide
-     * whether to accept it.
+     * Moves expired certificates to the end, so that valid certificates are preferred. An expired certificate is
+     * dropped if valid certificates cover all of its hosts. Otherwise it is kept, and clients can decide whether to
+     * accept it.
      */
     private static List<CertificateSpec> expiredLast(List<CertificateSpec> certificates, Instant now) {
         List<CertificateSpec> expired = certificates.stream()
@@ -210,7 +212,7 @@ public final class CertificateRegistry {
                 dateProblem(entry.name(), leaf, now).orElse(null));
     }
 
-    /** Says that a certificate has expired, expires soon or is not valid yet; empty if none of this is so. */
+    /** Returns a warning if the certificate has expired, expires soon or is not yet valid. */
     public static Optional<Problem> dateProblem(String name, X509Certificate leaf, Instant now) {
         Instant start = leaf.getNotBefore().toInstant();
         Instant end = leaf.getNotAfter().toInstant();

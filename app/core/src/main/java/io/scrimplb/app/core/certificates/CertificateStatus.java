@@ -8,14 +8,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate in the status.
+ * Describes a certificate in the status output.
  *
- * @param name as in {@link CertificateEntry#name}
- * @param hosts the names and addresses that it covers; empty if it is missing
- * @param notBefore null if it is missing
- * @param notAfter null if it is missing
- * @param sourceProblem what its source reported, such as a file that cannot be read
- * @param expiry that it has expired, expires soon or is not valid yet
+ * @param name see {@link CertificateEntry#name}
+ * @param hosts the covered names and addresses; empty if the certificate is missing
+ * @param notBefore the start of validity; null if the certificate is missing
+ * @param notAfter the end of validity; null if the certificate is missing
+ * @param sourceProblem the problem reported by the source, such as an unreadable file
+ * @param expiry a warning that the certificate has expired, expires soon or is not yet valid
  */
 public record CertificateStatus(
         String name,
@@ -30,12 +30,15 @@ public record CertificateStatus(
         hosts = List.copyOf(hosts);
     }
 
-    /** Returns whether the first order is in progress and has not failed. */
+    /** Returns whether this certificate is being ordered from a CA for the first time, with no failure so far. */
     public boolean isBeingOrdered() {
         return sourceProblem != null && sourceProblem.is(CoreProblem.CERTIFICATE_BEING_ORDERED);
     }
 
-    /** Returns what an operator has to fix. The problem of the source, if there is one, is its cause. */
+    /**
+     * Returns the problem that an operator has to fix, such as a missing or expired certificate. An error from the
+     * certificate's source, such as an unreadable file, is attached as the cause.
+     */
     public Optional<Problem> fault() {
         if (sourceProblem == null || isBeingOrdered()) {
             return Optional.ofNullable(
@@ -47,12 +50,12 @@ public record CertificateStatus(
         return Optional.of((expiry == null ? effect.about(name) : expiry).withCause(sourceProblem));
     }
 
-    /** Returns the {@link #fault}, or else a note that the first order is in progress. */
+    /** Returns the {@link #fault}, or a notice if the certificate is still being ordered for the first time. */
     public Optional<Problem> problem() {
         return isBeingOrdered() ? Optional.ofNullable(sourceProblem) : fault();
     }
 
-    /** That it has expired, expires soon or is not valid yet. */
+    /** Returns a warning if the certificate has expired, expires soon or is not yet valid. */
     public Optional<Problem> dateProblem() {
         return Optional.ofNullable(expiry);
     }

@@ -17,13 +17,13 @@ import javax.net.ssl.TrustManagerFactory;
  * Certificate signatures, SHA-256 and client TLS contexts, implemented with the providers of the JDK.
  */
 public final class JdkCrypto {
-    /** ecdsa-with-SHA256 (RFC 5758, 3.2); no parameters. */
+    /** The OID of ecdsa-with-SHA256 (RFC 5758, 3.2), which takes no parameters. */
     public static final String ECDSA_SHA256 = "1.2.840.10045.4.3.2";
 
     private JdkCrypto() {}
 
     /**
-     * Signs a certificate or a signing request: the content, the algorithm and the signature, as one SEQUENCE in DER
+     * Signs a certificate or signing request. Returns a DER SEQUENCE of the content, the algorithm and the signature
      * (RFC 5280, 4.1).
      */
     public static byte[] signed(PrivateKey key, byte[] content) {
@@ -33,7 +33,7 @@ public final class JdkCrypto {
                 .bitString(signature)));
     }
 
-    /** SHA-256 of the joined parts. */
+    /** Returns the SHA-256 hash of the concatenated parts. */
     public static byte[] sha256(byte[]... parts) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -46,7 +46,7 @@ public final class JdkCrypto {
         }
     }
 
-    /** TLS for a client that trusts only these authorities. */
+    /** Returns a client TLS context that trusts only the given CAs. */
     public static SSLContext trusting(Collection<? extends Certificate> roots)
             throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -61,7 +61,7 @@ public final class JdkCrypto {
         return context;
     }
 
-    /** In lower case. */
+    /** Returns the bytes as lower-case hexadecimal. */
     public static String hex(byte[] bytes) {
         return HexFormat.of().formatHex(bytes);
     }

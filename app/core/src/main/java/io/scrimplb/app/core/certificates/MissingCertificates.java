@@ -14,12 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds hosts that are served with TLS but have no certificate file, so that browsers refuse the connection. Without
- * any certificate file it finds nothing: the self-signed certificate and automatic certificates are reported elsewhere.
- * Thread-safe.
+ * Detects hosts that are served over TLS but not covered by any certificate file, which makes browsers reject the
+ * connection. Nothing is reported if there are no certificate files at all, because self-signed and automatic
+ * certificates are reported elsewhere. Thread-safe.
  */
 public final class MissingCertificates {
-    /** Hosts listed in one message. */
+    /** Maximum number of hosts listed in one message. */
     private static final int MAX_LISTED = 5;
 
     private static final Logger log = LoggerFactory.getLogger(MissingCertificates.class);
@@ -28,17 +28,21 @@ public final class MissingCertificates {
     private final BooleanSupplier automatic;
     private final Clock clock;
     private Set<String> hosts = Set.of();
-    /** Hosts without a certificate, and since when. */
+    /** Maps each host without a certificate to the time when that was first detected. */
     private Map<String, Instant> gaps = Map.of();
 
-    /** @param automatic whether certificates are ordered automatically */
+    /**
+     * Creates the detector.
+     *
+     * @param automatic whether certificates are ordered automatically
+     */
     public MissingCertificates(CertificateRegistry certificates, BooleanSupplier automatic, Clock clock) {
         this.certificates = certificates;
         this.automatic = automatic;
         this.clock = clock;
     }
 
-    /** Replaces the hosts that are served with TLS. Logs new ones without a certificate. */
+    /** Sets the hosts that are served over TLS, and logs the hosts that newly lack a certificate. */
     public synchronized void hosts(Set<String> now) {
         hosts = Set.copyOf(now);
         Set<String> before = new HashSet<>(gaps.keySet());
@@ -50,7 +54,7 @@ public final class MissingCertificates {
         }
     }
 
-    /** The present problem, if any; takes new certificates into account. */
+    /** Checks the hosts against the current certificates and returns the resulting problem, if any. */
     public synchronized List<Problem> problems() {
         update();
         return gaps.isEmpty()

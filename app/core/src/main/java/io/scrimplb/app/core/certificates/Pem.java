@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
  * Reads and writes PEM files (RFC 7468). Text between the blocks is ignored, as OpenSSL does. Stateless.
  */
 public final class Pem {
-    /** A chain of ten certificates with 4,096-bit keys and explaining text has about 80 KiB. */
+    /** Maximum file size. A chain of ten certificates with 4,096-bit keys and explanatory text takes about 80 KiB. */
     public static final int MAX_BYTES = 256 * 1024;
-    /** A bundle of all authorities that browsers trust has about 150. */
+    /** Maximum number of blocks in a file. A bundle of all CAs trusted by browsers has about 150. */
     static final int MAX_BLOCKS = 500;
 
     private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,64})-----");
@@ -93,7 +93,7 @@ public final class Pem {
         try {
             return new Block(label, false, Base64.getDecoder().decode(content.replaceAll("\\s", "")));
         } catch (IllegalArgumentException notBase64) {
-            // The message of the exception may quote a key.
+            // Do not chain the exception, because its message may contain part of a private key.
 
             throw new PemException("contains a " + label + " that is not Base64; it is damaged");
         }

@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.certificates;
 
 /**
- * A PEM file cannot be used. The message is one line to be put after the name of the file, such as "holds no
- * certificate". It contains nothing of a key.
+ * Thrown if a PEM file is unusable. The one-line message is phrased to follow the file name, as in "holds no
+ * certificate", and never contains key material.
  */
 public final class PemException extends Exception {
     private static final long serialVersionUID = 1;

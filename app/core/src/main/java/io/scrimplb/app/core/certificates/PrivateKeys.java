@@ -19,9 +19,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads private keys of RSA and of elliptic curves from PEM files. Keys in PKCS#8 (RFC 5958) are read directly. Those
- * in SEC1 (RFC 5915) and PKCS#1 (RFC 8017, A.1.2) are converted to PKCS#8 first, because the JDK reads nothing else.
- * Stateless.
+ * Reads RSA and elliptic curve private keys from PEM files. The JDK reads only PKCS#8 (RFC 5958), so keys in SEC1 (RFC
+ * 5915) and PKCS#1 (RFC 8017, A.1.2) format are converted first. Stateless.
  */
 public final class PrivateKeys {
     private static final String RSA_ENCRYPTION = "1.2.840.113549.1.1.1";
@@ -33,7 +32,9 @@ public final class PrivateKeys {
 
     private PrivateKeys() {}
 
-    /** The one private key of a file, which may hold certificates too. */
+    /**
+     * Returns the private key from a PEM file. The file must contain exactly one key and may also contain certificates.
+     */
     public static PrivateKey read(byte[] file) throws PemException {
         PrivateKey found = null;
         List<Pem.Block> blocks = Pem.blocks(file);
@@ -83,8 +84,8 @@ public final class PrivateKeys {
     }
 
     /**
-     * The curve: from the key itself (RFC 5915, 3), or from the block that OpenSSL writes before it. Empty if neither
-     * has it.
+     * Returns the encoded curve from the key itself (RFC 5915, 3) or from the parameters block that OpenSSL writes
+     * before the key. Returns an empty array if neither specifies a curve.
      */
     private static byte[] curve(Pem.Block key, List<Pem.Block> blocks) {
         DerReader fields = new DerReader(new DerReader(key.der())
@@ -113,7 +114,7 @@ public final class PrivateKeys {
                     return read;
                 }
             } catch (InvalidKeySpecException other) {
-                // It may be a key of the other algorithm.
+                // Try the next algorithm.
             } catch (GeneralSecurityException e) {
                 throw new IllegalStateException("this JDK does not support " + algorithm + " keys", e);
             }
@@ -136,7 +137,7 @@ public final class PrivateKeys {
         return false;
     }
 
-    /** Whether these are the two keys of one pair. Signs a sample to find out. */
+    /** Returns whether the two keys form a pair, by signing and verifying a sample message. */
     public static boolean belongTogether(PrivateKey privateKey, PublicKey publicKey) {
         if (!privateKey.getAlgorithm().equals(publicKey.getAlgorithm())) {
             return false;
@@ -155,7 +156,7 @@ public final class PrivateKeys {
         }
     }
 
-    /** Reads the values of DER (ITU-T X.690) one after the other, as far as needed to find the curve of a key. */
+    /** A minimal sequential DER (ITU-T X.690) reader, sufficient to find the curve of a key. */
     private static final class DerReader {
         static final int SEQUENCE = 0x30;
         static final int EXPLICIT_0 = 0xa0;
@@ -169,7 +170,7 @@ public final class PrivateKeys {
 
         record Value(int tag, byte[] content) {}
 
-        /** The next value; empty at the end, and if the rest is not valid. */
+        /** Returns the next value, or empty if the input is exhausted or malformed. */
         Optional<Value> next() {
             if (der.length - at < 2) {
                 return Optional.empty();
@@ -178,7 +179,8 @@ public final class PrivateKeys {
             int length = der[at + 1] & 0xff;
             at += 2;
             if (length > 0x80) {
-                // The length has this many bytes (X.690, 8.1.3.5). Four would be more than any file has.
+                // Long form: the low bits give the number of length bytes (X.690, 8.1.3.5). No file is large enough to
+                // need four.
 
                 int bytes = length & 0x7f;
                 if (bytes > 3 || der.length - at < bytes) {

@@ -17,12 +17,14 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Makes self-signed certificates (RFC 5280, 4.1), each with a new key and for one host. Stateless. */
+/**
+ * Generates self-signed certificates (RFC 5280, 4.1). Each certificate has a new key and covers one host. Stateless.
+ */
 public final class SelfSignedCertificate {
     /** subjectAltName (RFC 5280, 4.2.1.6). */
     public static final String SUBJECT_ALTERNATIVE_NAME = "2.5.29.17";
 
-    /** The tag of a dNSName in it. */
+    /** The tag of a dNSName within subjectAltName. */
     private static final int DNS_NAME = 0x82;
 
     private static final String COMMON_NAME = "2.5.4.3";
@@ -35,11 +37,11 @@ public final class SelfSignedCertificate {
     private SelfSignedCertificate() {}
 
     /**
-     * Makes a certificate. Takes some milliseconds.
+     * Generates a certificate, which takes a few milliseconds.
      *
-     * @param name {@link CertificateSpec#name}
-     * @param commonName for subject and issuer
-     * @param moreExtensions writes the extensions after subjectAltName
+     * @param name see {@link CertificateSpec#name}
+     * @param commonName the common name of both subject and issuer
+     * @param moreExtensions writes the extensions that follow subjectAltName
      */
     public static CertificateSpec make(
             String name,
@@ -74,13 +76,13 @@ public final class SelfSignedCertificate {
         }
     }
 
-    /** The value of subjectAltName for one host, in DER. */
+    /** Returns the DER-encoded subjectAltName value for one host. */
     public static byte[] alternativeNames(String host) {
         return DerWriter.bytesOf(
                 writer -> writer.sequence(names -> names.value(DNS_NAME, host.getBytes(StandardCharsets.US_ASCII))));
     }
 
-    /** Dates until 2049 have a year of two digits (RFC 5280, 4.1.2.5). */
+    /** Writes a time, using a two-digit year for dates through 2049 (RFC 5280, 4.1.2.5). */
     private static DerWriter time(DerWriter writer, Instant instant) {
         String text = TIME.format(instant);
         return text.compareTo("2050") < 0 ? writer.utcTime(text.substring(2)) : writer.generalizedTime(text);

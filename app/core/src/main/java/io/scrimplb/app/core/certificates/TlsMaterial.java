@@ -6,13 +6,12 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The certificates and challenges that the proxy can use.
+ * The certificates and ACME challenges available to the proxy.
  *
- * @param certificates in order of preference; may be empty
- * @param challenges that ACME authorities want to see
- * @param fallback gives a self-signed certificate for a listener without any other, always the same one. The first call
- *     takes some time, so it should only be called if needed
- *
+ * @param certificates the certificates in order of preference; may be empty
+ * @param challenges the pending ACME challenges
+ * @param fallback supplies the self-signed certificate for listeners that have no other certificate. The first call
+ *     generates it and is slow, so call it only when needed. Later calls return the same certificate
  */
 public record TlsMaterial(
         List<CertificateSpec> certificates, List<ChallengeSpec> challenges, Supplier<CertificateSpec> fallback) {

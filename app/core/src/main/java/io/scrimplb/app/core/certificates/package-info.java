@@ -1,10 +1,10 @@
 /**
- * The certificates that a load balancer shows to clients.
+ * Manages the certificates that a load balancer presents to clients.
  *
- * <p>{@link CertificateRegistry} collects them from all sources and tells the proxy of each change.
- * {@link CertificateFileWatcher} brings the operator's PEM files and notices when they are replaced. The module {@code acme}
- * brings ordered ones. A self-signed certificate is made if there is no other. This package does not know the cluster
- * or how the proxy works.
+ * <p>{@link CertificateRegistry} collects certificates from all sources and notifies the proxy of changes. {@link
+ * CertificateFileWatcher} loads the configured PEM files and detects when they are replaced. The {@code acme} module
+ * supplies automatically ordered certificates. A self-signed certificate is generated as a fallback. This package is
+ * independent of the cluster and of the proxy's internals.
  */
 @NullMarked
 package io.scrimplb.app.core.certificates;

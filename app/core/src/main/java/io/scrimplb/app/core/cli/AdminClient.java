@@ -36,15 +36,17 @@ import java.util.stream.Collectors;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * Asks the admin API of one process, at its Unix socket or at a TCP address. Speaks HTTP/1.0 itself: {@link BoundedHttpClient} knows no
- * Unix sockets, and takes half a second of processor time to start, while a container runs its health check every few seconds.
+ * A client for the admin API of one process, over a Unix socket or TCP.
+ *
+ * <p>It implements HTTP/1.0 itself, because {@link BoundedHttpClient} does not support Unix sockets. That client also
+ * needs half a second of CPU time to start, which is too much for a container health check that runs every few seconds.
  */
 public final class AdminClient {
 
     /** Time limit for connecting and for the response. Container platforms give a health check a few seconds. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** The status of 1,000 applications has about 1 MB. */
+    /** Maximum response size. The status of 1,000 applications takes about 1 MB. */
     private static final int MAX_RESPONSE_BYTES = 32 << 20;
 
     private static final int READ_BYTES = 16 * 1024;
@@ -55,9 +57,10 @@ public final class AdminClient {
     private static final Pattern SOCKET = Pattern.compile("(?im)^" + AdminSocket.HEADER + ": *(\\S+) *$");
 
     /**
-     * Applications and backends choose some of the texts in an answer, so all of them are made safe for a terminal.
+     * A response from the admin API. Applications and backends control some of its strings, so all strings are
+     * sanitized for terminal output.
      *
-     * @param body without surrounding white space
+     * @param body the body without leading and trailing white space
      */
     public record Reply(int status, String body) {
 
@@ -78,13 +81,13 @@ public final class AdminClient {
             return JSON.readTree(body);
         }
 
-        /** The lines of a plain text, such as an error. */
+        /** Returns a plain text body, such as an error message, sanitized for terminal output. */
         public String text() {
             return body.lines().map(QuotedText::printable).collect(Collectors.joining("\n"));
         }
     }
 
-    /** Makes a connection that does not block. */
+    /** Connects a channel in non-blocking mode. */
     @FunctionalInterface
     private interface Connector {
         void connect(SocketChannel channel) throws IOException;
@@ -100,7 +103,7 @@ public final class AdminClient {
     private final Kind kind;
     private final Connector connector;
 
-    /** Lines that every request has. */
+    /** The header lines sent with every request. */
     private final String headers;
 
     private AdminClient(String address, Kind kind, Connector connector, String headers) {
@@ -110,7 +113,9 @@ public final class AdminClient {
         this.headers = headers;
     }
 
-    /** For a TCP address that the user has named. No other client sends a token. */
+    /**
+     * Creates a client for a TCP address that the user specified explicitly. Only this kind of client sends a token.
+     */
     public static AdminClient named(HostPort address, Optional<String> token) {
         HostPort target = reachable(address);
         String authorization = token.map(secret -> "Authorization: Bearer " + secret.replaceAll("[\r\n]", "") + "\r\n")
@@ -122,7 +127,10 @@ public final class AdminClient {
                 "Host: " + target + "\r\n" + authorization);
     }
 
-    /** For a TCP address on this machine, at which another user may listen. */
+    /**
+     * Creates a client for a local TCP address at which the process is presumed to listen. Any user could have bound
+     * that port, so the client verifies that the listening socket belongs to a trusted user.
+     */
     static AdminClient guessed(HostPort address, TrustedUsers trusted) {
         HostPort target = reachable(address);
         Connector connector = channel -> {
@@ -133,7 +141,7 @@ public final class AdminClient {
         return new AdminClient(target.toString(), Kind.GUESSED, connector, "Host: " + target + "\r\n");
     }
 
-    /** For the Unix socket of a process. */
+    /** Creates a client for the Unix socket of a process. */
     static AdminClient at(Path socket, TrustedUsers trusted) {
         Connector connector = channel -> {
             AdminSocket.withShortPath(socket, path -> connect(channel, UnixDomainSocketAddress.of(path)));
@@ -142,7 +150,7 @@ public final class AdminClient {
         return new AdminClient(socket.toString(), Kind.SOCKET, connector, "Host: localhost\r\n");
     }
 
-    /** A process that listens on all addresses is asked on loopback. */
+    /** Replaces a wildcard address with the corresponding loopback address. */
     private static HostPort reachable(HostPort address) {
         String host = switch (address.host()) {
             case "0.0.0.0" -> "127.0.0.1";
@@ -160,15 +168,15 @@ public final class AdminClient {
         return resolved;
     }
 
-    /** Where the process is asked, for messages. */
+    /** Returns the address or socket path of the process, for use in messages. */
     public String address() {
         return address;
     }
 
-    /** What to tell the user about an answer that is not ok. */
+    /** Returns the error message to show the user for an unsuccessful reply. */
     public String refusal(Reply reply) {
         if (reply.status() == HttpURLConnection.HTTP_CONFLICT) {
-            // It is about the request, and not about this process.
+            // Leave the process's address out of the message, because a conflict is a problem with the request.
             return reply.text();
         }
         boolean withheld = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED && kind == Kind.GUESSED;
@@ -180,9 +188,9 @@ public final class AdminClient {
     }
 
     /**
-     * Returns a reply that is ok.
+     * Returns the reply if it was successful.
      *
-     * @throws CommandFailure with the text of {@link #refusal} for any other reply
+     * @throws CommandFailure with the text of {@link #refusal} if it was not
      */
     public Reply requireOk(Reply reply) {
         if (!reply.ok()) {
@@ -202,7 +210,11 @@ public final class AdminClient {
         return get(target, TIMEOUT);
     }
 
-    /** @param limit for the answer, if it takes longer than most */
+    /**
+     * Sends a GET request with a custom timeout.
+     *
+     * @param limit the response timeout
+     */
     public Reply get(String target, Duration limit) throws IOException {
         return send("GET", target, "", limit);
     }
@@ -212,8 +224,10 @@ public final class AdminClient {
     }
 
     /**
-     * @param json the body; empty for none
-     * @param limit for the answer
+     * Sends a request and waits for the response.
+     *
+     * @param json the request body, or an empty string for no body
+     * @param limit the response timeout
      */
     public Reply send(String method, String target, String json, Duration limit) throws IOException {
         String content = method.equals("GET")
@@ -240,9 +254,12 @@ public final class AdminClient {
     }
 
     /**
-     * Returns a client for the Unix socket that a process named when it refused a change. The result is empty unless
-     * the listener at {@code asked} belongs to a trusted user, and the socket belongs to a process with that admin
-     * address. Without these checks, the far end of an SSH tunnel could divert the change to a local process.
+     * Returns a client for the Unix socket named in an error response, so that a change that was refused over TCP can
+     * be retried there.
+     *
+     * <p>The response may have come from another machine through an SSH tunnel. Retrying on a local socket would then
+     * change the wrong process. The result is therefore empty unless a trusted user owns the TCP listener at {@code
+     * asked}, and the socket's process has {@code asked} as its admin address.
      */
     private Optional<AdminClient> socketNamedIn(byte[] response, InetSocketAddress asked) {
         String text = new String(response, StandardCharsets.ISO_8859_1);
@@ -299,7 +316,7 @@ public final class AdminClient {
     }
 
     private static Reply parse(byte[] response) throws IOException {
-        // One character for each byte.
+        // Latin-1 maps each byte to one character, so string indexes equal byte offsets.
         String text = new String(response, StandardCharsets.ISO_8859_1);
         int end = text.indexOf(END_OF_HEAD);
         Matcher status = STATUS.matcher(text);

@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
 /**
- * What commands need from the process.
+ * The environment in which CLI commands run.
  *
- * @param loaders not asked before a command needs the configuration, because describing its keys loads over a hundred classes
+ * @param loaders supplies the configuration loader lazily, because building the schema loads over a hundred classes
  * @param interactive whether the output goes to a terminal
  */
 public record CommandContext(
@@ -31,17 +31,20 @@ public record CommandContext(
         return loaders.get();
     }
 
-    /** The log shows only the last part of this name. The prefix makes the log level of {@code io.scrimplb} apply. */
+    /**
+     * The logger name for configuration warnings. Log lines show only its last part. It starts with {@code io.scrimplb}
+     * so that the log level configured for this program applies.
+     */
     private static final String LOGGER = "io.scrimplb.app.Main";
 
-    /** Prints a hint on standard error if a person reads the output. */
+    /** Prints a hint to standard error if the output is a terminal. */
     public void hint(String text) {
         if (interactive.getAsBoolean()) {
             err.println(text);
         }
     }
 
-    /** Asks the person at the terminal. Only y and yes agree. */
+    /** Asks the user a question on the terminal. Returns true only if the answer is "y" or "yes". */
     public boolean confirms(String question) throws IOException {
         err.print(question + " [y/N] ");
         err.flush();
@@ -49,7 +52,7 @@ public record CommandContext(
         return answer != null && answer.strip().matches("(?i)y(es)?");
     }
 
-    /** The configuration, as far as a command needs it to find a running process. */
+    /** Loads enough of the configuration to locate a running process. */
     public LoadedConfig locate(ConfigFlags flags) throws ConfigException {
         ConfigLoader loader = loader();
         LoadRequest request = flags.request(Optional.empty());
@@ -62,7 +65,7 @@ public record CommandContext(
         }
     }
 
-    /** Finds the load balancer that the flags name, or the one on this machine. */
+    /** Finds the load balancer specified by the flags, or by default the local load balancer. */
     public ProcessApi loadBalancer(ConfigFlags flags) throws ConfigException {
         return ProcessApi.of(locate(flags), Role.LOAD_BALANCER);
     }

@@ -16,7 +16,11 @@ public final class CommandFailure extends RuntimeException {
         this(ExitCode.FAILURE, message);
     }
 
-    /** @param exitCode one of {@link ExitCode} */
+    /**
+     * Creates a failure with the given exit code.
+     *
+     * @param exitCode one of the {@link ExitCode} constants
+     */
     public CommandFailure(int exitCode, String message) {
         super(message);
         this.exitCode = exitCode;

@@ -22,9 +22,10 @@ public final class CommandSpecs {
     private CommandSpecs() {}
 
     /**
-     * Creates a command with the flag {@code --help}. It gets its action from {@link #runs}, after its options have been added.
+     * Creates a command that has a {@code --help} flag. Add the other options next, and then set the action with {@link
+     * #runs}.
      *
-     * @param description the list of all commands shows only its first line
+     * @param description the help text. Only its first line appears in the list of commands
      */
     public static CommandSpec create(String name, String description, String... footer) {
         CommandSpec spec = CommandSpec.wrapWithoutInspection(new Action()).name(name);
@@ -42,7 +43,7 @@ public final class CommandSpecs {
         return spec;
     }
 
-    /** picocli wants the action when the command is created. */
+    /** Holds an action that is set later. picocli requires the action object when the command is created. */
     private static final class Action implements Callable<Integer> {
         private @Nullable Callable<Integer> body;
 
@@ -53,9 +54,9 @@ public final class CommandSpecs {
     }
 
     /**
-     * A command that does nothing without a subcommand, such as {@code scrimp config}.
+     * Creates a command that only groups subcommands, such as {@code scrimp config}.
      *
-     * @param advice the error message if the subcommand is missing
+     * @param advice the error message shown if the subcommand is missing
      */
     public static CommandSpec group(String name, String description, String advice, String... footer) {
         CommandSpec spec = create(name, description, footer);
@@ -76,7 +77,7 @@ public final class CommandSpecs {
         };
     }
 
-    /** The message of an exception in one line. If it has none, the name of its class. */
+    /** Returns the exception's message as a single line, or its class name if it has no message. */
     public static String oneLine(Throwable failure) {
         String message = failure.getMessage();
         return message == null
@@ -84,23 +85,23 @@ public final class CommandSpecs {
                 : message.replaceAll("\\s*\\R\\s*", " ").strip();
     }
 
-    /** Adds an option without a value. The result says whether it was given. */
+    /** Adds an option without a value. The returned supplier reports whether the option was given. */
     public static BooleanSupplier flag(CommandSpec spec, String description, String... names) {
         OptionSpec option = OptionSpec.builder(names).description(description).build();
         spec.addOption(option);
         return () -> Boolean.TRUE.equals(option.getValue());
     }
 
-    /** Adds an option that takes any text. The result gives its value. */
+    /** Adds an option that accepts any text, and returns a supplier of its value. */
     public static Supplier<Optional<String>> option(
             CommandSpec spec, String label, String description, String... names) {
         return option(spec, label, description, text -> text, names);
     }
 
     /**
-     * Adds an option with a value. The result gives the parsed value.
+     * Adds an option and returns a supplier of its parsed value.
      *
-     * @param parser throws {@link IllegalArgumentException} to cause a usage error
+     * @param parser parses the value; throws {@link IllegalArgumentException} to report a usage error
      */
     public static <T> Supplier<Optional<T>> option(
             CommandSpec spec, String label, String description, Function<String, T> parser, String... names) {
@@ -119,7 +120,7 @@ public final class CommandSpecs {
         return option == null ? Optional.empty() : Optional.ofNullable(option.getValue());
     }
 
-    /** Adds the next argument. Those that are not required come last. The result gives its value. */
+    /** Adds a positional argument and returns a supplier of its value. Optional arguments must be added last. */
     public static Supplier<Optional<String>> argument(
             CommandSpec spec, String label, boolean required, String description) {
         PositionalParamSpec argument = PositionalParamSpec.builder()
@@ -134,7 +135,7 @@ public final class CommandSpecs {
         return () -> Optional.ofNullable(argument.getValue());
     }
 
-    /** Adds an option whose value stays text, after a parser has accepted it. */
+    /** Adds an option whose value is validated by a parser but kept as a string. */
     public static OptionSpec text(
             CommandSpec spec, String flag, String label, String description, Function<String, ?> parser) {
         OptionSpec option = OptionSpec.builder(flag)

@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
-/** The flags that choose the configuration file and override values of it. */
+/** The command-line flags that select the configuration file and override its values. */
 public final class ConfigFlags {
     public static final String APPLICATION = "NAME=TARGET[,DOMAIN[/PATH]]...";
     public static final String TARGET =
@@ -43,7 +43,7 @@ public final class ConfigFlags {
         command.addOption(file);
     }
 
-    /** Adds {@code --join}, with this text for the help. */
+    /** Adds {@code --join} with the given help text. */
     public ConfigFlags withJoin(String description) {
         join = OptionSpec.builder("--join")
                 .paramLabel("INVITATION|HOST[:PORT]")
@@ -81,7 +81,7 @@ public final class ConfigFlags {
         return this;
     }
 
-    /** Whether {@code --acme} was given. */
+    /** Returns whether {@code --acme} was given. */
     public boolean hasAcme() {
         return CommandSpecs.value(acme).isPresent();
     }
@@ -133,12 +133,12 @@ public final class ConfigFlags {
         return this;
     }
 
-    /** For a command that starts a process. */
+    /** Adds {@code --admin-address} to a command that starts a process. */
     public ConfigFlags withAdminAddress() {
         return withAdminAddress("Address for health checks, metrics and status, or 'off'");
     }
 
-    /** For a command that asks a process. */
+    /** Adds {@code --admin-address} to a command that connects to a running process. */
     public ConfigFlags withProcessAddress() {
         return withAdminAddress("Admin address to contact. The admin-token is sent only to this address. Default: the"
                 + " local process's Unix socket, which needs no token");
@@ -155,12 +155,12 @@ public final class ConfigFlags {
         return this;
     }
 
-    /** The configuration file that the command line names, if any. */
+    /** Returns the configuration file given on the command line, if any. */
     public Optional<Path> file() {
         return CommandSpecs.value(file);
     }
 
-    /** The configuration that the flags ask for. */
+    /** Returns a request to load the configuration specified by the flags. */
     public LoadRequest request(Optional<Role> role) {
         return new LoadRequest(
                 file(),

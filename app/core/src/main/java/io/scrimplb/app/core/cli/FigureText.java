@@ -2,11 +2,11 @@ package io.scrimplb.app.core.cli;
 
 import java.util.Locale;
 
-/** Numbers for people, in at most five characters. Stateless. */
+/** Formats numbers for display in about five characters. Stateless. */
 public final class FigureText {
     private FigureText() {}
 
-    /** A rate per second. */
+    /** Formats a per-second rate. */
     public static String rate(double perSecond) {
         if (perSecond >= 10_000) {
             return String.format(Locale.ROOT, "%.0fk", perSecond / 1_000);
@@ -14,7 +14,7 @@ public final class FigureText {
         return perSecond == 0 ? "0" : String.format(Locale.ROOT, perSecond < 9.95 ? "%.1f" : "%.0f", perSecond);
     }
 
-    /** A time such as {@code 0.4ms}, {@code 12ms} or {@code 1.5s}; a dash for NaN. */
+    /** Formats a duration, for example as {@code 0.4ms}, {@code 12ms} or {@code 1.5s}. NaN is shown as a dash. */
     public static String time(double seconds) {
         double millis = seconds * 1_000;
         if (Double.isNaN(seconds)) {

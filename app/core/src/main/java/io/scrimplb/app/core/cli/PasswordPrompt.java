@@ -46,7 +46,10 @@ public record PasswordPrompt(CommandContext context) {
         return typed;
     }
 
-    /** Bytes, so that the locale of this process changes nothing. Reads little more than a password can have. */
+    /**
+     * Reads a line of limited length from standard input. It is read as bytes, so that the result does not depend on
+     * the locale.
+     */
     private static byte[] line() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int next = System.in.read(); next >= 0 && next != '\n' && line.size() < 1024; next = System.in.read()) {

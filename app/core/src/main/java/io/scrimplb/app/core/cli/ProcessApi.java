@@ -17,14 +17,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The admin API of the process that a command asks. Errors are a {@link CommandFailure} in one line. */
+/**
+ * Gives a command access to the admin API of a running process. Errors are thrown as a {@link CommandFailure} with a
+ * one-line message.
+ */
 public final class ProcessApi {
     public static final String APPLICATIONS = "/api/v1/applications";
 
     private static final int NOT_FOUND = 404;
-    /** Other load balancers may have to be asked for the answer. */
+    /** Timeout for reads, which may involve querying other load balancers. */
     private static final Duration ANSWER = Duration.ofSeconds(5);
-    /** A change waits until the other load balancers have it. */
+    /** Timeout for changes, which wait for replication to the other load balancers. */
     private static final Duration CHANGE = Duration.ofSeconds(20);
 
     private final AdminClient client;
@@ -33,12 +36,15 @@ public final class ProcessApi {
         this.client = client;
     }
 
-    /** The process that the configuration names. If it does not name a role, the load balancer on this machine or else the backend. */
+    /**
+     * Finds the process specified by the configuration. If no role is configured, the local load balancer is preferred
+     * over the local backend.
+     */
     public static ProcessApi find(LoadedConfig loaded) {
         return one(ProcessSearch.of(loaded), "load balancer or backend");
     }
 
-    /** The process in this role on this machine, or the one at the configured address. */
+    /** Finds the local process with the given role, or the process at the configured address. */
     public static ProcessApi of(LoadedConfig loaded, Role role) {
         return one(ProcessSearch.of(loaded, role), role == Role.BACKEND ? "backend" : "load balancer");
     }
@@ -49,7 +55,7 @@ public final class ProcessApi {
                         + ProcessSearch.ADVICE + ". Run 'scrimp doctor' to find the cause")));
     }
 
-    /** Where the process is asked, for messages. */
+    /** Returns the address or socket path of the process, for use in messages. */
     public String address() {
         return client.address();
     }
@@ -66,17 +72,17 @@ public final class ProcessApi {
                         address() + " does not support " + target + ", because it runs an older version"));
     }
 
-    /** As {@link #get(String)}, followed by {@link #bind}. */
+    /** Reads a resource with {@link #get(String)} and converts it with {@link #bind}. */
     public <T> T get(String target, Class<T> type) {
         return bind(get(target), type);
     }
 
-    /** Changes something by a JSON merge patch (RFC 7396), and returns the answer. */
+    /** Sends a JSON merge patch (RFC 7396) and returns the response. */
     public JsonNode patch(String target, JsonNode patch) {
         return change("PATCH", target, patch);
     }
 
-    /** Sends a request that only a load balancer takes, and returns the answer. */
+    /** Sends a POST request to a resource that only load balancers have, and returns the response. */
     public JsonNode post(String target, JsonNode body) {
         return change("POST", target, body);
     }
@@ -86,22 +92,26 @@ public final class ProcessApi {
                 .orElseThrow(() -> new CommandFailure(address() + " is not a load balancer"));
     }
 
-    /** As {@link #post}, without a body. Empty if the process does not have this resource. */
+    /** Sends a POST request without a body. Returns empty if the process does not have the resource. */
     public Optional<JsonNode> postIfThere(String target) {
         return ask(() -> client.send("POST", target, "", CHANGE));
     }
 
     /**
-     * What the load balancers know about an application.
+     * Returns the load balancers' information about an application.
      *
-     * @throws CommandFailure that suggests another name if there is none with this one
+     * @throws CommandFailure if the application does not exist; the message suggests a similar name
      */
     public JsonNode application(String name) {
         return find(APPLICATIONS + "/" + encoded(name))
                 .orElseThrow(() -> unknown(name, get(APPLICATIONS).path("applications")));
     }
 
-    /** @param applications those that exist, each with its {@code name} */
+    /**
+     * Creates the error for an unknown application name.
+     *
+     * @param applications the existing applications, each with a {@code name} field
+     */
     public static CommandFailure unknown(String name, JsonNode applications) {
         List<String> names = new ArrayList<>();
         applications.forEach(one -> names.add(one.path("name").asText()));
@@ -109,12 +119,12 @@ public final class ProcessApi {
                 + "; 'scrimp status' lists them");
     }
 
-    /** A text as a segment of a path or as the value of a parameter. */
+    /** URL-encodes text for use as a path segment or query parameter value. */
     public static String encoded(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
-    /** Empty if the process does not have this resource. */
+    /** Reads a resource. Returns empty if the process does not have the resource. */
     public Optional<JsonNode> find(String target) {
         return ask(() -> client.get(target, ANSWER));
     }
@@ -138,7 +148,7 @@ public final class ProcessApi {
         AdminClient.Reply ask() throws IOException;
     }
 
-    /** Empty if the process does not have this resource. */
+    /** Sends a request and parses the JSON response. Returns empty if the process does not have the resource. */
     private Optional<JsonNode> ask(Question question) {
         try {
             AdminClient.Reply reply = question.ask();

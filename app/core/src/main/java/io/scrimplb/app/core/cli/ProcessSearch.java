@@ -23,32 +23,38 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the processes that a command means.
+ * Finds the running processes to which a command should connect.
  *
  * <ol>
- *   <li>It looks for Unix sockets in the state directories. The admin address and the file of the command choose among them.
- *   <li>Without such a socket it takes the TCP address of {@code --admin-address}. Only this address gets the token.
- *   <li>Without that flag it takes the configured or default TCP address, if a trusted user listens there. This finds a process with
- *       another state directory, or with none.
+ * <li>It looks for Unix sockets in the state directories, and selects among them by the command's admin address and
+ * configuration file.
+ * <li>If no socket matches, it uses the TCP address given by {@code --admin-address}. The token is sent only to this
+ * address.
+ * <li>Without that flag, it uses the configured or default TCP address, provided that a trusted user owns the listener.
+ * This finds processes that have a different state directory or none.
  * </ol>
  */
 public final class ProcessSearch {
 
-    /** What to do if no process is found. */
+    /** The hint shown when no process is found. */
     public static final String ADVICE =
             "run this command on its machine, as its user or with sudo, or specify its address with"
                     + " --admin-address";
 
-    /** Where the unit of the Debian package keeps the state of a backend. */
+    /** The state directory of a backend installed from the Debian package. */
     private static final Path PACKAGE_BACKEND = Path.of("/var/lib/scrimplb-backend");
 
-    /** The same for a load balancer. */
+    /** The state directory of a load balancer installed from the Debian package. */
     private static final Path PACKAGE_LOAD_BALANCER = Path.of("/var/lib/scrimplb");
 
-    /** @param description by what the user can name it */
+    /**
+     * A matching process.
+     *
+     * @param description the details by which the user can select the process
+     */
     private record Found(Role role, AdminClient client, String description) {}
 
-    /** A process that listens at its socket. */
+    /** A process that accepts connections on its Unix socket. */
     private record Candidate(Role role, AdminSocket socket, AdminClient client) {}
 
     private final LoadedConfig loaded;
@@ -56,10 +62,14 @@ public final class ProcessSearch {
     private final Function<Role, List<Path>> directories;
     private final List<Found> found = new ArrayList<>();
 
-    /** The places where no process answers, each with the reason. */
+    /** The addresses at which no process responded, each with the reason. */
     private final Set<String> misses = new LinkedHashSet<>();
 
-    /** @param directories the state directories in which a process of a role may have its socket */
+    /**
+     * Runs the search.
+     *
+     * @param directories returns the state directories that may contain sockets for a role
+     */
     ProcessSearch(LoadedConfig loaded, List<Role> roles, Function<Role, List<Path>> directories) {
         this.loaded = loaded;
         this.admin = loaded.config().admin();
@@ -70,14 +80,14 @@ public final class ProcessSearch {
                         new Found(one.role(), one.client(), one.socket().description())));
         if (found.isEmpty()) {
             if (isNamed()) {
-                // The sockets that other processes have left behind are not what the user has asked for.
+                // The user specified an address, so do not report the stale sockets of other processes.
                 misses.clear();
             }
             findAddresses(roles, running);
         }
     }
 
-    /** Searches for the role that the configuration names, or else for both. */
+    /** Searches for processes with the configured role, or with either role if none is configured. */
     public static ProcessSearch of(LoadedConfig loaded) {
         List<Role> roles = loaded.config().role().map(List::of).orElse(List.of(Role.LOAD_BALANCER, Role.BACKEND));
         return new ProcessSearch(loaded, roles, role -> directories(loaded, role));
@@ -87,7 +97,7 @@ public final class ProcessSearch {
         return new ProcessSearch(loaded, List.of(role), any -> directories(loaded, role));
     }
 
-    /** The state directories that a process of this role may have on this machine. */
+    /** Returns the state directories that a local process with the given role might use. */
     public static List<Path> directories(LoadedConfig loaded, Role role) {
         boolean balancer = role == Role.LOAD_BALANCER;
         Path own = balancer ? loaded.config().loadBalancer().tls().statePath() : StateDirectory.usual();
@@ -119,12 +129,14 @@ public final class ProcessSearch {
                 one -> address.filter(one.socket()::hasAddress).isPresent();
         Predicate<Candidate> sameFile =
                 one -> file.filter(one.socket()::hasFile).isPresent();
-        // A command with the file of a backend that is down must not drain another one.
+        // If the user named a configuration file, rule out backends that were started with a different file. Otherwise,
+        // a command meant for a stopped backend could drain a running one.
         boolean fileNamed =
                 file.filter(path -> !ConfigLoader.SEARCH_PATH.contains(path)).isPresent();
         Predicate<Candidate> otherBackend =
                 one -> fileNamed && one.role() == Role.BACKEND && one.socket().hasFile();
-        // The best first. The address in a file may have changed since the start.
+        // Use the first rule that matches any process. A match on the configuration file alone can be enough, because
+        // the admin address in that file may have been edited since the process started.
         List<Predicate<Candidate>> rules = List.of(
                 sameAddress.and(sameFile),
                 sameAddress.and(one -> !admin.off() || isNamed() || !otherBackend.test(one)),
@@ -142,7 +154,8 @@ public final class ProcessSearch {
                 roles.stream().flatMap(role -> directories.apply(role).stream()).toList());
         for (Role role : admin.address().isPresent() ? roles.subList(0, 1) : roles) {
             admin.addressFor(role)
-                    // The default address may belong to a backend that the user does not mean.
+                    // Skip the addresses of processes that were already ruled out. For example, another backend may be
+                    // using the default address.
                     .filter(address ->
                             others.stream().noneMatch(other -> other.socket().hasAddress(address.toString())))
                     .map(address -> isNamed()
@@ -157,7 +170,11 @@ public final class ProcessSearch {
         }
     }
 
-    /** Whether the address is on the command line. A file or a variable only says where the process should listen. */
+    /**
+     * Returns whether the admin address was given on the command line. Only that counts as the user's explicit choice
+     * of whom to contact. An address from a file or environment variable merely configures where the process should
+     * listen.
+     */
     private boolean isNamed() {
         return loaded.values().stream()
                 .anyMatch(value -> value.path().equals("admin-address") && value.origin() instanceof ValueOrigin.Flag);
@@ -173,12 +190,12 @@ public final class ProcessSearch {
         }
     }
 
-    /** All that were found, load balancers first. */
+    /** Returns clients for all processes found, load balancers first. */
     public List<AdminClient> all() {
         return found.stream().map(Found::client).toList();
     }
 
-    /** The load balancers that were found, or else the backends. */
+    /** Returns clients for the load balancers found, or for the backends if there is no load balancer. */
     public List<AdminClient> ofFirstRole() {
         return firstRole().stream().map(Found::client).toList();
     }
@@ -188,9 +205,10 @@ public final class ProcessSearch {
     }
 
     /**
-     * The load balancer, or else the backend. Empty if none was found.
+     * Returns a client for the load balancer, or for the backend if there is no load balancer. Returns empty if no
+     * process was found.
      *
-     * @throws CommandFailure if the user may mean several
+     * @throws CommandFailure if several processes match
      */
     public Optional<AdminClient> one() {
         List<Found> first = firstRole();
@@ -204,7 +222,7 @@ public final class ProcessSearch {
         return first.stream().map(Found::client).findFirst();
     }
 
-    /** Where no process answers, and why. */
+    /** Returns the addresses at which no process responded, with the reasons. */
     public String places() {
         return String.join(" or ", misses);
     }

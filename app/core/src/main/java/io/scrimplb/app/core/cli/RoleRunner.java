@@ -3,21 +3,22 @@ package io.scrimplb.app.core.cli;
 import io.scrimplb.app.core.config.LoadedConfig;
 
 /**
- * Runs what a command starts. Each method returns when the process should end, with one of {@link ExitCode}. An error
- * that the user can fix is a {@link CommandFailure}; all other exceptions are bugs.
+ * Runs a load balancer, a backend or the demo on behalf of a command. Each run method blocks until the process should
+ * exit and returns an {@link ExitCode}. Errors that the user can fix are thrown as {@link CommandFailure}; any other
+ * exception is a bug.
  */
 public interface RoleRunner {
-    /** Starts to load classes that the next call needs, while the configuration is read. Returns at once. */
+    /** Starts preloading classes in the background while the configuration is being read. Returns immediately. */
     default void prepare() {}
 
     /**
-     * Runs a load balancer until its last request has ended after a signal.
+     * Runs a load balancer until it receives a signal and has finished its last request.
      *
-     * @param replaces whether it takes the place of the running one, if there is one
+     * @param replaces whether to take over from the running load balancer, if there is one
      */
     int runLoadBalancer(LoadedConfig config, boolean replaces) throws Exception;
 
-    /** Runs a backend until it has left the cluster after a signal. */
+    /** Runs a backend until it receives a signal and has left the cluster. */
     int runBackend(LoadedConfig config) throws Exception;
 
     /** Runs a load balancer and two backends on loopback addresses. */

@@ -18,17 +18,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import sun.misc.Signal;
 
 /**
- * The whole screen of a terminal. Uses its control sequences (ECMA-48) and the program {@code stty}, which every Unix has,
- * because the JDK can neither read single keys nor tell the size of a terminal. However the process ends, except by KILL,
- * the terminal is left as it was. Used by one thread.
+ * Full-screen access to the terminal. It uses ECMA-48 control sequences and the standard Unix program {@code stty},
+ * because the JDK can neither read single keys nor determine the terminal size. The terminal is restored when the
+ * process exits for any reason other than SIGKILL. Not thread-safe.
  */
 public final class Terminal implements AutoCloseable {
-    /** Pressed keys have their character; this one means that the terminal has another size. */
+    /** A pseudo key that signals a change of the terminal size. */
     static final char RESIZED = 0;
 
     private static final File DEVICE = new File("/dev/tty");
     private static final String ESCAPE = "\u001b[";
-    /** Another screen without scrolling back, so that the shell's text is there afterwards. No cursor. */
+    /** Hides the cursor and switches to the alternate screen, which preserves the shell's output. */
     private static final String ENTER = ESCAPE + "?1049h" + ESCAPE + "?25l";
 
     private static final String LEAVE = ESCAPE + "?25h" + ESCAPE + "?1049l";
@@ -50,16 +50,17 @@ public final class Terminal implements AutoCloseable {
     }
 
     /**
-     * Takes the screen.
+     * Switches the terminal to full-screen mode.
      *
-     * @throws IOException if the process has no terminal, or no {@code stty}
+     * @throws IOException if the process has no terminal or {@code stty} is unavailable
      */
     public static Terminal open(PrintWriter out) throws IOException {
         Terminal terminal = new Terminal(out, stty("-g").strip());
-        // First, because a signal may come at any time.
+        // Register the hook that restores the terminal before changing any modes, because a signal may end the process
+        // at any time.
         Runtime.getRuntime().addShutdownHook(terminal.atExit);
-        // Keys come at once and are not shown. Ctrl-C still ends the process. Ctrl-Z would leave the shell without a
-        // cursor.
+        // Read keys unbuffered and without echo. Ctrl-C still ends the process. Ctrl-Z is disabled because it would
+        // leave the shell without a cursor.
         stty("-icanon", "-echo", "min", "1", "time", "0", "susp", "undef");
         out.print(ENTER);
         out.flush();
@@ -68,13 +69,16 @@ public final class Terminal implements AutoCloseable {
         return terminal;
     }
 
-    /** Puts the modes of the terminal back. */
+    /** Restores the previous terminal modes when closed. */
     public interface Modes extends AutoCloseable {
         @Override
         void close() throws IOException;
     }
 
-    /** Stops the echo of what is typed, until the result is closed or the process ends. Empty if the standard input is no terminal. */
+    /**
+     * Disables echo until the returned object is closed or the process exits. Returns empty if standard input is not a
+     * terminal.
+     */
     public static Optional<Modes> hideInput() throws IOException {
         String saved;
         try {
@@ -95,7 +99,7 @@ public final class Terminal implements AutoCloseable {
         return Optional.of(modes);
     }
 
-    /** Runs a task when the process ends, also by Ctrl-C or because its terminal is gone. */
+    /** Registers a task to run when the process exits, including on Ctrl-C or a terminal hangup. */
     public static void atExit(Runnable task) {
         Runtime.getRuntime().addShutdownHook(new Thread(task, "scrimp-terminal-exit"));
     }
@@ -108,7 +112,7 @@ public final class Terminal implements AutoCloseable {
                     keys.add((char) key);
                 }
             } catch (IOException e) {
-                // The terminal is gone. HUP ends the process.
+                // The terminal is gone. SIGHUP will end the process.
                 return;
             }
         });
@@ -131,7 +135,7 @@ public final class Terminal implements AutoCloseable {
     private void measure() {
         try {
             String[] size = stty("size").strip().split(" ", -1);
-            // 0 means that the terminal does not know, as on a serial line.
+            // A size of 0 means unknown, as on a serial line.
             rows = positive(size[0], rows);
             columns = positive(size[1], columns);
         } catch (IOException | ArrayIndexOutOfBoundsException | NumberFormatException e) {
@@ -186,7 +190,7 @@ public final class Terminal implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException ending) {
-            // It runs already.
+            // The shutdown hook is already running.
             return;
         }
     }

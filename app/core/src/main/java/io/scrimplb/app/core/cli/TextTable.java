@@ -4,14 +4,21 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A table for a terminal. Columns are as wide as their longest cell; the last one is cut at the edge. Not thread-safe. */
+/**
+ * Formats a table for a terminal. Each column is as wide as its longest cell, and lines are truncated to the terminal
+ * width. Not thread-safe.
+ */
 public final class TextTable {
     private static final String GAP = "  ";
 
     private final String[] titles;
     private final List<String[]> rows = new ArrayList<>();
 
-    /** @param titles one with a leading space belongs to a column of numbers, which is aligned at the right */
+    /**
+     * Creates an empty table.
+     *
+     * @param titles the column titles; a leading space marks a right-aligned numeric column
+     */
     public TextTable(String... titles) {
         this.titles = titles;
     }
@@ -30,9 +37,9 @@ public final class TextTable {
     }
 
     /**
-     * The lines, titles first.
+     * Returns the header line followed by the rows.
      *
-     * @param width columns of the terminal; longer lines are cut
+     * @param width the terminal width; longer lines are truncated
      */
     public List<String> lines(int width) {
         int[] widths = new int[titles.length];
@@ -58,7 +65,7 @@ public final class TextTable {
         return cut(line.toString().stripTrailing(), width);
     }
 
-    /** The text, or its beginning and an ellipsis if it is too long. */
+    /** Truncates the text with an ellipsis if it is longer than {@code width}. */
     public static String cut(String text, int width) {
         return text.length() <= width ? text : text.substring(0, Math.max(0, width - 1)) + "…";
     }

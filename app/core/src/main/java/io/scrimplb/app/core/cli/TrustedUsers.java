@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The users whose process a command believes: its own user, root, and the user of the service. That is the owner of the state directory,
- * unless anybody could have made this directory.
+ * Decides whose processes a CLI command trusts. It trusts the current user, root, and the service user. The owner of
+ * the state directory counts as the service user, except in a location where anybody could have created that directory.
  */
 record TrustedUsers(List<Path> stateDirectories) {
 
@@ -26,7 +26,10 @@ record TrustedUsers(List<Path> stateDirectories) {
         }
     }
 
-    /** Throws unless a trusted user listens at this address of this machine. Only Linux tells who does. */
+    /**
+     * Throws unless the listener at the given local address belongs to a trusted user. The owner can be determined only
+     * on Linux.
+     */
     void checkListener(InetSocketAddress address) throws IOException {
         List<SocketTable.Entry> listeners = SocketTable.listeners(address);
         if (listeners.isEmpty() && SocketTable.isAvailable()) {
@@ -55,7 +58,10 @@ record TrustedUsers(List<Path> stateDirectories) {
         }
     }
 
-    /** False if a stranger has put a part of the path into a directory such as {@code /tmp}. */
+    /**
+     * Returns whether a path is safe from untrusted users. It is unsafe if such a user owns a path component inside a
+     * shared directory such as {@code /tmp}.
+     */
     private static boolean isProtected(Path path) throws IOException {
         Path parent = path.getParent();
         if (parent == null) {

@@ -1,4 +1,4 @@
-/** What all commands share: their description, their flags, tables, and the connection to a running process. */
+/** Shared support for CLI commands: command definitions, flags, tables, and the connection to a running process. */
 @NullMarked
 package io.scrimplb.app.core.cli;
 

@@ -15,25 +15,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the address of this host on its own thread. It asks the system regularly, which needs no native code like netlink.
+ * Watches this host's address on a dedicated thread. It polls the operating system, which avoids native code such as
+ * netlink.
  */
 public final class AddressWatcher implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(AddressWatcher.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** While all is well. A member that loses its address loses its connections too, and calls {@link #checkSoon} then. */
+    /**
+     * Poll interval while this host's address is stable. A long interval does not delay detection: when the address
+     * disappears, the member's connections fail, and the member triggers an immediate check through {@link #checkSoon}.
+     */
     private static final Duration CALM_INTERVAL = Duration.ofSeconds(10);
 
     private final AdvertisedAddress own;
     private final BooleanSupplier needed;
     private final Consumer<InetAddress> moved;
-    /** Whether to tell that no other host can reach this one. */
+    /** Whether to report a problem when this host is unreachable for other hosts. */
     private final boolean judges;
 
     private final Worker worker = Worker.named("own-address");
     private volatile @Nullable Problem problem;
 
-    /** Only for the worker. */
+    /** Accessed only on the worker thread. */
     private Worker.Scheduled next = Worker.Scheduled.NONE;
 
     private AddressWatcher(AdvertisedAddress own, BooleanSupplier needed, Consumer<InetAddress> moved, boolean judges) {
@@ -47,7 +51,7 @@ public final class AddressWatcher implements AutoCloseable {
      * Starts watching the address of a member that joins as a backend.
      *
      * @param search finds the best address of this host
-     * @param moved gets each new address, on the watcher's thread
+     * @param moved called with each new address on the watcher's thread
      */
     public static AddressWatcher start(
             Membership member, KnownSeeds seeds, Supplier<Optional<InetAddress>> search, Consumer<InetAddress> moved) {
@@ -57,7 +61,7 @@ public final class AddressWatcher implements AutoCloseable {
         return new AddressWatcher(AdvertisedAddress.ofThisHost(first, search), needed, moved, true).start();
     }
 
-    /** As the other one, for a host that need not be reached by others. */
+    /** Starts a watcher that reports no problem if other hosts cannot reach this host. */
     static AddressWatcher quiet(AdvertisedAddress own, Consumer<InetAddress> moved) {
         return new AddressWatcher(own, () -> true, moved, false).start();
     }
@@ -67,12 +71,12 @@ public final class AddressWatcher implements AutoCloseable {
         return this;
     }
 
-    /** Looks soon, because the network may be back. Returns at once. */
+    /** Schedules an immediate check, because the network may have recovered. Does not block. */
     public void checkSoon() {
         worker.execute(this::check);
     }
 
-    /** Why others cannot reach this host; empty if they can. */
+    /** Returns the reason why this host is unreachable for other hosts, or empty if it is reachable. */
     public Optional<Problem> problem() {
         return Optional.ofNullable(problem);
     }

@@ -8,13 +8,13 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Chooses the address under which others reach this host, as addresses come and go. It keeps an address as long as the
- * host has it, so a new VPN or container bridge changes nothing. Not thread-safe.
+ * Chooses the address to advertise to other members as this host's addresses change. An address is kept as long as the
+ * host has it, so a new VPN or container bridge has no effect. Not thread-safe.
  */
 public final class AdvertisedAddress {
     /**
-     * How long an address has to be missing before one outside the default route replaces it. A network that restarts
-     * has all its addresses back by then.
+     * How long to wait for a lost advertised address to return before settling for one that is not on the default
+     * route, such as a container bridge's. This is long enough for a network restart.
      */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -22,16 +22,18 @@ public final class AdvertisedAddress {
     private final Predicate<InetAddress> onDefaultRoute;
     private final Supplier<Optional<InetAddress>> search;
     private InetAddress current;
-    /** Whether the default route used the current address when it was chosen. */
+    /** Whether the current address was on the default route at the time we chose that address. */
     private boolean settled;
-    /** Since when the host lacks the current address; 0 while it has it. */
+    /** The time at which the current address disappeared from the host, or 0 while it is present. */
     private long goneNanos;
 
     /**
-     * @param first the address that others use now
-     * @param usable whether this host has an address and others may be able to reach it
-     * @param onDefaultRoute whether the default route uses an address
-     * @param search finds an address as configured
+     * Creates an instance.
+     *
+     * @param first the currently advertised address
+     * @param usable tests whether an address belongs to this host and may be reachable from other hosts
+     * @param onDefaultRoute tests whether the default route uses an address
+     * @param search finds an address by the configured method
      */
     AdvertisedAddress(
             InetAddress first,
@@ -45,7 +47,7 @@ public final class AdvertisedAddress {
         this.settled = onDefaultRoute.test(first);
     }
 
-    /** Asks the system about its addresses. */
+    /** Creates an instance that queries the operating system for this host's addresses. */
     public static AdvertisedAddress ofThisHost(InetAddress first, Supplier<Optional<InetAddress>> search) {
         return new AdvertisedAddress(first, HostAddresses::isForOthers, HostAddresses::isDefault, search);
     }
@@ -54,12 +56,12 @@ public final class AdvertisedAddress {
         return current;
     }
 
-    /** Whether the host had the address at the last look, and no better one is expected. */
+    /** Returns whether the address was present at the last check and no better address is expected. */
     boolean isSettled() {
         return settled && goneNanos == 0;
     }
 
-    /** Whether no other host can use the current address. */
+    /** Returns whether the current address is unusable for other hosts. */
     boolean unreachable() {
         return !usable.test(current);
     }
@@ -67,8 +69,8 @@ public final class AdvertisedAddress {
     /**
      * Checks the host's addresses.
      *
-     * @param nowNanos of {@link System#nanoTime}
-     * @return the new address; empty if it is the same
+     * @param nowNanos the current {@link System#nanoTime}
+     * @return the new address, or empty if it is unchanged
      */
     public Optional<InetAddress> update(long nowNanos) {
         boolean here = usable.test(current);

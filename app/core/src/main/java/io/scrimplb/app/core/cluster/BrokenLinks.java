@@ -13,12 +13,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Lists a problem for each member that this one reaches only through a third member. Thread-safe. */
+/** Reports a problem for each member that the local member can reach only through a third member. Thread-safe. */
 public final class BrokenLinks implements Supplier<List<Problem>> {
     private final Supplier<Optional<Membership>> membership;
     private final Problems problems = new Problems();
 
-    /** @param membership empty before the start */
+    /**
+     * Creates the problem source.
+     *
+     * @param membership supplies the membership, or empty before it has started
+     */
     public BrokenLinks(Supplier<Optional<Membership>> membership) {
         this.membership = membership;
     }

@@ -22,30 +22,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The address on which a member listens for the cluster, and the one that others use.
+ * The bind address and advertised address of a member's cluster port.
  *
- * @param bind address of the cluster port; a wildcard only in a cluster with a secret
- * @param port 0 to 65535; 0 lets the system choose
- * @param advertise address that others use; null for {@code bind}, never null if that is a wildcard
- * @param advertisePort port that others use, 0 for the bound one
+ * @param bind the address to bind; may be a wildcard only in a cluster with a secret
+ * @param port 0 to 65535; 0 selects an ephemeral port
+ * @param advertise the address that other members connect to, or null to use {@code bind}. Never null if {@code bind}
+ *     is a wildcard
+ * @param advertisePort the port that other members connect to, or 0 to use the bound port
  */
 public record ClusterAddress(
         InetAddress bind, int port, @Nullable InetAddress advertise, int advertisePort) {
     private static final Logger log = LoggerFactory.getLogger(ClusterAddress.class);
     private static final String EVERY_IPV4 = "0.0.0.0";
     private static final String EVERY_IPV6 = "::";
-    /** Resolvers that read this host's network interfaces; {@code interface:NAME} does too. */
+    /**
+     * The names of the resolvers that read this host's network interfaces. {@code interface:NAME} is also such a
+     * resolver, but is not listed here.
+     */
     private static final Set<String> OF_INTERFACES = Set.of("auto", "ipv4", "ipv6");
 
     /**
-     * Reads it from the configuration. A member that listens on all addresses needs one for others: {@code
-     * advertise-address}, or what the resolver finds. May block for some seconds with resolvers like {@code ec2}.
+     * Determines the addresses from the configuration. A member that binds all addresses advertises {@code
+     * advertise-address}, or otherwise the result of the resolver. Resolvers such as {@code ec2} may block for several
+     * seconds.
      */
     public static ClusterAddress of(LoadedConfig loaded, Role role) throws StartException {
         return of(loaded.config().cluster(), loaded.config().seedSource().resolver(), role);
     }
 
-    /** The same for any cluster, such as that of the parents. */
+    /** Determines the addresses for the given cluster, such as the cluster of the parent load balancers. */
     public static ClusterAddress of(ClusterConfig config, String resolver, Role role) throws StartException {
         InetAddress configured = config.bindAddress().orElse(null);
         InetAddress advertise = config.advertiseAddress().orElse(null);
@@ -63,14 +68,14 @@ public record ClusterAddress(
     }
 
     /**
-     * Returns a function that finds the address for others again after this host's addresses changed. Empty if the
-     * configuration names the address, or if it does not belong to a network interface.
+     * Returns a function that looks up the address to advertise after this host's addresses have changed. Returns empty
+     * if the address is configured explicitly or does not come from a network interface.
      */
     public static Optional<Supplier<Optional<InetAddress>>> search(ScrimpConfig whole) {
         return search(whole.cluster(), whole.seedSource().resolver());
     }
 
-    /** The same for any cluster. */
+    /** Like {@link #search(ScrimpConfig)}, for the given cluster and resolver. */
     public static Optional<Supplier<Optional<InetAddress>>> search(ClusterConfig config, String resolver) {
         InetAddress configured = config.bindAddress().orElse(null);
         if (config.advertiseAddress().isPresent() || (configured != null && !configured.isAnyLocalAddress())) {
@@ -92,15 +97,18 @@ public record ClusterAddress(
     }
 
     /**
-     * What a backend announces when its host has got this address. Null for none: the load balancers see a member with a join token at
-     * the source of its connection, unless the token names the address.
+     * Returns the address that a backend announces when its host has the given address. Returns null if the backend's
+     * join token does not allow that address; the load balancers then use the source address of its connection.
      */
     public static @Nullable String announced(ClusterConfig config, InetAddress address) {
         Claims claims = ClusterSetup.claims(config);
         return claims.unlimited() || claims.allowsAddress(address) ? address.getHostAddress() : null;
     }
 
-    /** Whether there are load balancers on other hosts. If not, as on a laptop without a network, a backend's address stays. */
+    /**
+     * Returns whether the cluster has load balancers on other hosts. If all of them are local, as on an offline laptop,
+     * a backend does not need to look for an address that other hosts can reach.
+     */
     static boolean seesOtherHosts(ClusterView view) {
         return view.members().stream()
                 .anyMatch(member -> member.role() == Role.LOAD_BALANCER
@@ -108,15 +116,18 @@ public record ClusterAddress(
     }
 
     /**
-     * The bound address of the cluster port.
+     * Returns the local address to which the cluster port is bound.
      *
-     * @param reached the address that others use
+     * @param reached the advertised address
      */
     public InetSocketAddress bound(InetSocketAddress reached) {
         return new InetSocketAddress(bind, port == 0 ? reached.getPort() : port);
     }
 
-    /** All addresses of IPv4, or of IPv6 if others use an IPv6 address, which an IPv4 socket would not accept. */
+    /**
+     * Returns the IPv4 wildcard address, or the IPv6 wildcard if the advertised address is IPv6, because an IPv4 socket
+     * could not accept those connections.
+     */
     private static InetAddress everyAddressLike(@Nullable InetAddress advertised) {
         try {
             return InetAddress.getByName(advertised instanceof Inet6Address ? EVERY_IPV6 : EVERY_IPV4);
@@ -128,7 +139,8 @@ public record ClusterAddress(
     private static InetAddress resolve(String resolver, Role role) throws StartException {
         try {
             InetAddress found = AddressResolver.parse(resolver).resolve();
-            // A backend waits for an address and reports that itself.
+            // Warn if a load balancer found only a loopback address. A backend needs no warning here, because it
+            // reports a problem while it waits for a network address.
             if (found.isLoopbackAddress() && role == Role.LOAD_BALANCER) {
                 log.warn(
                         "the resolver {} finds only {}, so members on other machines cannot reach this"

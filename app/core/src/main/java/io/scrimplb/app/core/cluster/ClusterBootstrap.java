@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the way into the cluster for a process whose configuration has no secret and no token: it redeems an invitation, takes what an
- * earlier run has saved, or makes the secret of a new cluster. Stateless.
+ * Obtains a cluster credential for a process that is configured with neither a secret nor a token. It redeems an
+ * invitation, loads a credential saved by an earlier run, or generates the secret for a new cluster. Stateless.
  */
 public final class ClusterBootstrap {
     private static final Logger log = LoggerFactory.getLogger(ClusterBootstrap.class);
@@ -50,8 +50,8 @@ public final class ClusterBootstrap {
     private ClusterBootstrap() {}
 
     /**
-     * The configuration with the credential and the seeds that the process has to use. Blocks while no load balancer of an invitation
-     * answers.
+     * Returns the configuration with the credential and seeds filled in. When redeeming an invitation, this blocks
+     * until one of its load balancers responds.
      */
     public static LoadedConfig complete(LoadedConfig loaded, Role role) throws StartException {
         ScrimpConfig config = loaded.config();
@@ -83,7 +83,7 @@ public final class ClusterBootstrap {
         return loaded.isSet(PROVIDER) || hasRunOpen(loaded, saved) ? loaded : with(loaded, generate(config, directory));
     }
 
-    /** The secret with which new tokens are signed on this machine; empty if it has none. */
+    /** Returns the secret used to sign new tokens on this machine, or empty if there is none. */
     public static Optional<ClusterSecret> presentSecret(ScrimpConfig config) throws StartException {
         return config.cluster().secret().isPresent()
                 ? rotatedSecret(config, config.cluster().secret().get())
@@ -98,11 +98,15 @@ public final class ClusterBootstrap {
                 .or(() -> Optional.of(configured));
     }
 
-    /** Backends on other machines may rely on a load balancer whose file has never named a secret. */
+    /**
+     * Returns whether this load balancer has previously run without a cluster secret. If so, backends on other machines
+     * may have joined without a secret, and generating one now could lock them out.
+     */
     private static boolean hasRunOpen(LoadedConfig loaded, List<SavedCredential> saved) {
         var files = new StateDirectory(loaded.config().loadBalancer().tls().statePath()).below(SavedStates.DIRECTORY);
         try {
-            // With a secret, the mark would be another one.
+            // The previous run saved a hash of its cluster name and secret. Compare it with the hash of the current
+            // configuration, which has no secret. A match means that the previous run had none either.
             String mark = new JsonTrees()
                     .readTree(files.read("backends.json").orElse("{}"))
                     .path("cluster")
@@ -165,7 +169,11 @@ public final class ClusterBootstrap {
                         + " balancer, then run the printed command here");
     }
 
-    /** A certificate with the id of the load balancer, so that revoking the machine ends both, and no second process holds the secret. */
+    /**
+     * Issues a credential for a backend that runs on the load balancer's machine, so that the backend does not need the
+     * cluster secret. The certificate contains the load balancer's id, so revoking that id revokes both the load
+     * balancer and the backend.
+     */
     private static SavedCredential asBackend(SavedCredential loadBalancer) throws StartException {
         MachineKey machine = loadBalancer.key().orElseThrow();
         MachineKey key = machine.derive("backend on the same machine");
@@ -186,7 +194,7 @@ public final class ClusterBootstrap {
                         && (at.getAddress().isLoopbackAddress() || HostAddresses.has(at.getAddress())));
     }
 
-    /** Only those that the configuration lists itself. */
+    /** Returns the seeds that are listed directly in the configuration. */
     private static List<Seed> configuredSeeds(ScrimpConfig config) throws StartException {
         if (!config.seedSource().provider().equals("manual")) {
             return List.of();
@@ -224,7 +232,8 @@ public final class ClusterBootstrap {
                 .toList();
         MachineKey key = MachineKey.generate();
         try {
-            // The invitation can be used only once.
+            // Check that the directory is writable before redeeming the invitation. It works only once, so it would be
+            // wasted if the credential could not be saved.
             directory.write("probe", "");
             directory.delete("probe");
             Enrollment.Answer answer = askUntilAnswered(invitation, addresses, role, key);
@@ -254,7 +263,10 @@ public final class ClusterBootstrap {
         }
     }
 
-    /** One refusal does not end the round, because a load balancer that is cut off may not know the invitation. */
+    /**
+     * Sends the invitation to each address in turn, repeating until a load balancer responds. One refusal does not end
+     * the search, because a load balancer that is cut off from the others may not have heard of the invitation.
+     */
     private static Enrollment.Answer askUntilAnswered(
             Invitation invitation, List<Seed> addresses, Role role, MachineKey key) throws StartException {
         for (int round = 1; ; round++) {

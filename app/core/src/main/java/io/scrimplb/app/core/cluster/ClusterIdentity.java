@@ -30,14 +30,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The credential of a running member: the configured one, or what has taken its place by an enrollment or a rotation of the secret. Each
- * change is saved in the state directory. Thread-safe; changes block.
+ * Holds the current credential of a running member. This is the configured credential until an enrollment or secret
+ * rotation replaces it. Every change is saved in the state directory. Thread-safe; modifying methods block.
  */
 public final class ClusterIdentity {
-    /** Secrets that a load balancer keeps. A machine that has missed more rotations needs a new invitation. */
+    /**
+     * Maximum number of secrets that a load balancer keeps. A machine that has missed more rotations needs a new
+     * invitation.
+     */
     static final int MAX_SECRETS = 64;
 
-    /** A token that ends within this time is a problem. */
+    /** A token that expires within this time is reported as a problem. */
     public static final Duration NEAR_END = Duration.ofDays(7);
 
     private static final Logger log = LoggerFactory.getLogger(ClusterIdentity.class);
@@ -60,7 +63,7 @@ public final class ClusterIdentity {
         this.saved = saved;
     }
 
-    /** As {@link #of}, with the configured state directory. */
+    /** Loads the identity of a load balancer from the configured state directory. See {@link #of}. */
     public static ClusterIdentity ofLoadBalancer(ScrimpConfig config) throws StartException {
         return of(
                 config.cluster(),
@@ -69,9 +72,10 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Reads the state directory, and writes nothing. Takes up to half a second if a person chose the secret.
+     * Loads the identity without writing to the state directory. This takes up to half a second for a human-chosen
+     * secret.
      *
-     * @param state empty if changes last only as long as this member runs
+     * @param state the state directory, or empty to keep changes only in memory
      */
     public static ClusterIdentity of(ClusterConfig cluster, Role role, Optional<Path> state) throws StartException {
         StateDirectory directory =
@@ -90,7 +94,8 @@ public final class ClusterIdentity {
                                 .isPresent())
                 .findFirst()
                 .orElse(SavedCredential.of(origin, cluster.name()));
-        // A backend beside a load balancer has just got a certificate of the present secret.
+        // Prefer a newly issued certificate to the saved one. A backend on a load balancer's machine gets a new one at
+        // every start, signed with the current cluster secret.
         saved = cluster.joinToken()
                 .filter(token -> token.grant().isOfMachine())
                 .map(saved::withToken)
@@ -100,7 +105,10 @@ public final class ClusterIdentity {
         return new ClusterIdentity(cluster, role, directory, needsKey ? saved.withKey(MachineKey.generate()) : saved);
     }
 
-    /** The configuration with the secret from before the first rotation, for what has to stay the same, such as cookies. */
+    /**
+     * Returns the configuration with the original secret, from before any rotation. It is used for values that must
+     * remain stable, such as cookies.
+     */
     public ClusterConfig original() {
         List<ClusterSecret> all = saved.secrets();
         return all.size() < 2
@@ -108,25 +116,34 @@ public final class ClusterIdentity {
                 : configured.with(configured.name(), Optional.of(all.get(0)), Optional.empty());
     }
 
-    /** The secrets that this member has had, the present one last. Empty if it has none. */
+    /**
+     * Returns this member's past and current secrets, with the current secret last. The list is empty if it has no
+     * secret.
+     */
     public List<ClusterSecret> secrets() {
         List<ClusterSecret> all = saved.secrets();
         return all.isEmpty() ? configured.secret().stream().toList() : all;
     }
 
-    /** The present secret. */
+    /** Returns the current secret. */
     public Optional<ClusterSecret> secret() {
         return secrets().stream().reduce((older, newer) -> newer);
     }
 
-    /** The secrets whose certificates and tokens count without being listed, the present one first. */
+    /**
+     * Returns the current cluster secret, followed by the previous secret from the configuration, if any. The latter is
+     * omitted once a rotation has replaced the configured secret.
+     *
+     * <p>Certificates and tokens signed with these secrets are accepted even if the cluster has no record of issuing
+     * them.
+     */
     public List<ClusterSecret> accepted() {
         Optional<ClusterSecret> previous =
                 secret().equals(configured.secret()) ? configured.previousSecret() : Optional.empty();
         return Stream.concat(secret().stream(), previous.stream()).distinct().toList();
     }
 
-    /** For all {@link #secrets} and the {@link #accepted} ones. */
+    /** Returns the API token keys for all {@link #accepted} secrets and all other {@link #secrets}. */
     public List<ApiTokenKey> apiTokenKeys() {
         return Stream.concat(accepted().stream(), secrets().stream())
                 .distinct()
@@ -134,24 +151,25 @@ public final class ClusterIdentity {
                 .toList();
     }
 
-    /** For the {@link #accepted} secrets. */
+    /** Returns the API token keys for the {@link #accepted} secrets. */
     public List<ApiTokenKey> acceptedApiTokenKeys() {
         return apiTokenKeys().subList(0, accepted().size());
     }
 
-    /** The token of a backend without the secret. */
+    /** Returns the join token of a backend that does not have the secret. */
     Optional<JoinToken> token() {
         return saved.token().or(configured::joinToken);
     }
 
-    /** The name that its invitation has given it, else the host name. */
+    /** Returns the name assigned by this member's invitation, or the host name by default. */
     public String name() {
         return saved.name().isEmpty() ? ClusterSetup.hostName() : saved.name();
     }
 
     /**
-     * Returns whether a member's name suggests that it runs on a host. That is the host name itself, or the unique name that the package's
-     * script {@code invite-backend} derives from it. A name proves nothing, so callers must also compare addresses.
+     * Returns whether a member's name suggests that it runs on the given host. For the host {@code web1}, this matches
+     * {@code web1} and names like {@code web1-backend-3fa9}, which the {@code invite-backend} script generates. A name
+     * is no proof, so callers must also compare addresses.
      */
     public static boolean isNamedAfter(String member, String host) {
         String shortName = host.split("\\.", 2)[0];
@@ -166,23 +184,26 @@ public final class ClusterIdentity {
         return member.contains("-backend-") ? member.replaceFirst("(?<=.)-backend-[0-9a-f]{4}$", "") : member;
     }
 
-    /** The id by which a load balancer is revoked; empty for a backend. */
+    /** Returns the id with which this load balancer can be revoked, or an empty string for a backend. */
     public String machineId() {
         return saved.key().map(MachineKey::id).orElse("");
     }
 
-    /** Whether no seed provider has to be configured, because it has founded its cluster or was invited. */
+    /**
+     * Returns whether this member can find its cluster without a configured seed provider. It can if it founded the
+     * cluster or was invited.
+     */
     public boolean remembersLoadBalancers() {
         return saved.origin().equals(SavedCredential.GENERATED)
                 || !saved.addresses().isEmpty();
     }
 
-    /** Addresses of load balancers, the latest first. */
+    /** Returns the remembered load balancer addresses, most recent first. */
     public List<Seed> addresses() {
         return saved.addresses();
     }
 
-    /** Empty in a cluster without a secret. */
+    /** Returns this member's credentials, or empty in a cluster without a secret. */
     public Optional<Credentials> credentials() {
         return Optional.ofNullable(credentials).or(this::createCredentials);
     }
@@ -200,26 +221,26 @@ public final class ClusterIdentity {
         return all.subList(0, all.size() - 1);
     }
 
-    /** The key by which load balancers know this member. */
+    /** Returns the key by which load balancers identify this member. */
     MachineKey key() {
         return saved.key()
                 .or(() -> token().map(JoinToken::key))
                 .orElseGet(() -> credentials().orElseThrow().key());
     }
 
-    /** Whether {@link #key} is that of a join token, which other machines may have too. */
+    /** Returns whether {@link #key} comes from a join token, which other machines may also have. */
     boolean sharesKey() {
         return saved.token().isEmpty() && configured.joinToken().isPresent();
     }
 
-    /** Saves the key of a load balancer that has started, and where backends on this machine reach it. */
+    /** Saves the key of a newly started load balancer, and the address at which local backends can reach it. */
     public synchronized void started(Seed local) {
         if (configured.secured()) {
             save(saved.withLocal(configured.name(), local));
         }
     }
 
-    /** Notes the load balancers that a backend sees. */
+    /** Saves the addresses of the load balancers that this backend currently sees. */
     synchronized void remember(List<Seed> loadBalancers) {
         if (remembersLoadBalancers() && !saved.addresses().containsAll(loadBalancers)) {
             save(saved.remembering(loadBalancers));
@@ -227,9 +248,9 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Changes to a new secret.
+     * Generates a new secret and switches to it.
      *
-     * @throws IOException if that cannot be saved; then nothing has changed
+     * @throws IOException if the secret cannot be saved, in which case nothing changes
      */
     public synchronized void rotate() throws IOException {
         List<ClusterSecret> next = new ArrayList<>(secrets());
@@ -244,24 +265,38 @@ public final class ClusterIdentity {
         use(changed);
     }
 
-    /** @param listener runs when this member has got a new secret; must not block */
+    /**
+     * Sets the rotation listener.
+     *
+     * @param listener called when this member switches to a new secret; must not block
+     */
     public void onRotation(Runnable listener) {
         rotated = listener;
     }
 
-    /** Takes the secrets that a load balancer has sent. @return whether the present one is new */
+    /**
+     * Adopts the secrets received from a load balancer.
+     *
+     * @return whether the current secret changed
+     */
     synchronized boolean renewed(List<ClusterSecret> secrets) {
         if (secrets.isEmpty() || secrets().contains(secrets.get(secrets.size() - 1))) {
             return false;
         }
-        // A backend keeps its first secret too, which its configuration may still name.
+        // A backend keeps only two secrets: the newest and its original one. The original is kept because the backend's
+        // configuration may still contain it.
         save(saved.withSecrets(
                 role == Role.BACKEND ? List.of(secrets().get(0), secrets.get(secrets.size() - 1)) : secrets));
         use(saved);
         return true;
     }
 
-    /** Takes the credential that a load balancer has signed. @return whether it is of another secret, or the first of its own */
+    /**
+     * Switches to a credential that a load balancer has signed for this member.
+     *
+     * @return whether the credential changed. It changes when the member first gets a credential of its own, and when
+     *     the new credential was issued under a different secret
+     */
     synchronized boolean renewed(JoinToken token) {
         if (saved.token().map(JoinToken::credential).equals(Optional.of(token.credential()))) {
             return false;
@@ -277,7 +312,7 @@ public final class ClusterIdentity {
         rotated.run();
     }
 
-    /** The member goes on with what it has, also if that cannot be saved. */
+    /** Updates the credential and writes it to disk. The member uses the new credential even if the write fails. */
     private void save(SavedCredential next) {
         saved = next;
         if (directory == null) {
@@ -291,7 +326,8 @@ public final class ClusterIdentity {
             Problem problem = CoreProblem.CREDENTIAL_NOT_SAVED.of(directory.path(), IoErrorText.text(e));
             log.warn("{}", problem.sentence());
             unsaved = true;
-            // A machine without a disk is no fault while its configuration still lets it in.
+            // Raise a problem only if this member needs the file to rejoin after a restart, because it holds a rotated
+            // secret or the load balancers' addresses.
             problems.set(secrets().size() > 1 || remembersLoadBalancers() ? List.of(problem) : List.of());
         }
     }
@@ -300,7 +336,8 @@ public final class ClusterIdentity {
         if (directory != null && !unsaved) {
             return problems.get();
         }
-        // With a state directory, the backend has a credential of its own, which outlasts the token.
+        // The backend's own credential is not saved on disk, so after a restart it has to join with the configured
+        // token again. Warn if that token expires soon.
         Instant now = Instant.now();
         return Stream.concat(
                         problems.get().stream(),

@@ -4,7 +4,10 @@ import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.membership.ClusterProblem;
 
-/** Converts the problems of the module {@code membership}, which cannot see the catalogues and words its own texts. */
+/**
+ * Converts the problems reported by the {@code membership} module to this module's problem type. That module has no
+ * access to the catalogues of problem texts, so its problems carry their own message and hint.
+ */
 public final class ClusterProblems {
     private ClusterProblems() {}
 

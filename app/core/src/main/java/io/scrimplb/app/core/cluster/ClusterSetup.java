@@ -35,7 +35,10 @@ import org.slf4j.LoggerFactory;
 
 /** Joins the cluster as configured. */
 public final class ClusterSetup {
-    /** Ports that a backend tries after the configured one, since several backends may share a machine. */
+    /**
+     * Number of additional ports that a backend tries after the configured port, since several backends may share a
+     * machine.
+     */
     private static final int BACKEND_PORT_RANGE = 100;
 
     private static final Logger log = LoggerFactory.getLogger(ClusterSetup.class);
@@ -50,7 +53,7 @@ public final class ClusterSetup {
         }
     }
 
-    /** A secret that a person chose is stretched first, which takes up to half a second. */
+    /** Joins the cluster. A human-chosen secret goes through key stretching first, which takes up to half a second. */
     public static Membership join(
             ClusterIdentity identity, Role role, ClusterAddress placement, SeedProvider seeds, MembershipEvents events)
             throws StartException {
@@ -77,7 +80,7 @@ public final class ClusterSetup {
         }
     }
 
-    /** The threads that connect this process to the cluster. The map may be extended. */
+    /** Returns a mutable map of the cluster threads by name. */
     public static Map<String, Executor> threads(@Nullable Membership membership) {
         Map<String, Executor> threads = new LinkedHashMap<>();
         if (membership != null) {
@@ -86,7 +89,7 @@ public final class ClusterSetup {
         return threads;
     }
 
-    /** Adds threads with a name and a number each, from 1. */
+    /** Adds the threads to the map under the given name, numbered from 1. */
     public static void number(List<? extends Executor> threads, String name, Map<String, Executor> to) {
         for (int i = 0; i < threads.size(); i++) {
             to.put(name + " " + (i + 1), threads.get(i));
@@ -94,8 +97,11 @@ public final class ClusterSetup {
     }
 
     /**
-     * Names of endpoints in cookies. All load balancers of a cluster use the same, so a client may change between them.
-     * Every visitor gets such a cookie, so it must not help to guess the secret.
+     * Returns the generator of the endpoint identifiers used in cookies. All load balancers in a cluster generate the
+     * same identifiers, so a client can move between them.
+     *
+     * <p>The generator gets a derived key instead of the cluster secret itself. Every visitor sees the identifiers, so
+     * they must not help in guessing the secret.
      */
     public static EndpointTokens endpointTokens(ClusterConfig config) {
         return config.secret()
@@ -103,7 +109,10 @@ public final class ClusterSetup {
                 .orElse(EndpointTokens.OPEN);
     }
 
-    /** Identifies a cluster in state files. It reveals 16 bits of a digest of the secret, which do not help to guess it. */
+    /**
+     * Returns the fingerprint that state files use to record which cluster they belong to. It contains only 16 bits of
+     * a hash of the secret, too few to help an attacker guess the secret.
+     */
     public static ClusterMark mark(ClusterConfig config) {
         return new ClusterMark(
                 config.name(),
@@ -139,12 +148,15 @@ public final class ClusterSetup {
                         : "a backend joins with: backend --join " + address + " --app NAME=PORT");
     }
 
-    /** What this process may offer: everything, or what its join token allows. */
+    /**
+     * Returns the limits that the join token places on this process's applications. Without a join token there are no
+     * limits.
+     */
     public static Claims claims(ClusterConfig config) {
         return config.joinToken().map(token -> token.grant().claims()).orElse(Claims.UNLIMITED);
     }
 
-    /** Does not ask a name server, which may take seconds without success. */
+    /** Returns the host name without a DNS lookup, which could take seconds and still fail. */
     static String hostName() {
         String fromEnvironment = System.getenv("HOSTNAME");
         if (fromEnvironment != null && !fromEnvironment.isBlank()) {

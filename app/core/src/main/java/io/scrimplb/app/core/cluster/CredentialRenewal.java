@@ -24,9 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the credential of a member up to date. It asks a load balancer as soon as one shows a secret that this member does not know. A
- * backend with a token also asks after it has joined and once a day: so it gets a credential of its own, and stays in the list of members.
- * Thread-safe.
+ * Keeps a member's credential up to date. Thread-safe.
+ *
+ * <p>When the member meets a load balancer with an unknown secret, it requests a new credential at once.
+ *
+ * <p>A backend with a join token also sends a request right after joining, to get a credential of its own. It repeats
+ * the request once a day, to stay in the member list.
  */
 public final class CredentialRenewal implements AutoCloseable {
     static final Duration REGULARLY = Duration.ofDays(1);
@@ -39,7 +42,7 @@ public final class CredentialRenewal implements AutoCloseable {
     private final Consumer<Set<String>> revoked;
     private final Worker worker = Worker.named("credential");
 
-    /** Addresses that are being asked, or that have refused a moment ago. */
+    /** Addresses with a renewal request that is in progress or was recently refused. */
     private final Set<InetSocketAddress> asking = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable Membership cluster;
@@ -48,10 +51,17 @@ public final class CredentialRenewal implements AutoCloseable {
     private int failures;
     private String logged = "";
 
-    /** Stays the same over attempts, so that an answer that was lost enrolls no second machine. */
+    /**
+     * The key that this member asks a load balancer to register. Retries send the same key. With a new key, a retry
+     * after a lost response would register this machine twice.
+     */
     private @Nullable MachineKey ownKey;
 
-    /** @param revoked gets {@link Enrollment.Answer#revoked}, before this member uses its new credential */
+    /**
+     * Creates an instance.
+     *
+     * @param revoked called with {@link Enrollment.Answer#revoked} before this member starts using its new credential
+     */
     public CredentialRenewal(ClusterIdentity identity, Role role, Consumer<Set<String>> revoked) {
         this.identity = identity;
         this.role = role;
@@ -74,7 +84,10 @@ public final class CredentialRenewal implements AutoCloseable {
         viewChanged();
     }
 
-    /** For a backend, which remembers the load balancers. */
+    /**
+     * Saves the addresses of the cluster's current load balancers for use after a restart. This applies only to a
+     * backend that finds its cluster through saved addresses, such as one that joined by invitation.
+     */
     public void viewChanged() {
         if (role == Role.BACKEND && identity.remembersLoadBalancers()) {
             worker.execute(() -> identity.remember(loadBalancers().stream()
@@ -136,7 +149,8 @@ public final class CredentialRenewal implements AutoCloseable {
                 log.warn("the load balancer at {} did not issue a new credential: {}", AddressText.of(address), why);
             }
         } catch (IOException | TrustException | SecretException e) {
-            // The search for the cluster reports what is wrong with an address.
+            // Log at debug level only, because cluster discovery already reports load balancers that cannot be
+            // contacted.
             log.debug("no credential from {}: {}", AddressText.of(address), e.toString());
         }
         return false;

@@ -19,12 +19,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages with which a machine gets a credential from a load balancer, or renews it. Both are JSON.
+ * A machine's request to obtain or renew a credential from a load balancer. The request and the response are JSON.
  *
- * @param role that the machine runs in
- * @param host its host name
- * @param publicKey of the machine, if it shows an invitation or a join token; else the key that it shows
- * @param proof that it has this key, as {@link MachineKey#proofFor} the key that it shows
+ * @param role the machine's role
+ * @param host the machine's host name
+ * @param publicKey normally the key that the machine authenticates with. A machine that authenticates with an
+ *     invitation or join token sends its own key instead
+ * @param proof proves that the machine owns {@code publicKey}. The machine creates it by calling {@link
+ *     MachineKey#proofFor} with the ID of the key that it authenticates with
  */
 public record Enrollment(
         Role role, String host, @JsonProperty("key") String publicKey, String proof) {
@@ -36,7 +38,7 @@ public record Enrollment(
         var unused = MachineKey.idOf(publicKey);
     }
 
-    /** A load balancer has answered, and says no. The message is one line for the operator. */
+    /** Thrown if a load balancer rejects the request. The one-line message is meant for the operator. */
     public static final class RefusedException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -49,16 +51,21 @@ public record Enrollment(
         }
     }
 
-    /** @param refused the reason; null if the answer is not a refusal */
+    /**
+     * The JSON form of a refusal.
+     *
+     * @param refused the reason, or null if the response is not a refusal
+     */
     private record Refusal(@Nullable String refused) {}
 
     /**
-     * What a machine gets.
+     * The response to a successful enrollment.
      *
-     * @param name from its invitation; empty for its host name
-     * @param certificate for {@link JoinToken#of}; empty for a holder of the secret
-     * @param secrets the present one last; empty for a backend with a token
-     * @param revoked ids that the machine has to refuse from now on: all for a load balancer, those of load balancers for a backend
+     * @param name the name from the invitation, or empty to use the host name
+     * @param certificate the certificate for {@link JoinToken#of}; empty for a member that holds the secret
+     * @param secrets the cluster secrets, with the current secret last; empty for a backend with a token
+     * @param revoked the ids that the machine must reject from now on. A load balancer receives all revoked ids, and a
+     *     backend only the ids of load balancers
      */
     public record Answer(
             String cluster,
@@ -72,7 +79,11 @@ public record Enrollment(
         }
     }
 
-    /** @throws RefusedException if the request of a stranger is malformed */
+    /**
+     * Parses an untrusted request.
+     *
+     * @throws RefusedException if the request is malformed
+     */
     public static Enrollment parse(byte[] request) throws RefusedException {
         try {
             return SavedCredential.BINDING.fromTree(new JsonTrees().readTree(request), Enrollment.class);
@@ -82,16 +93,16 @@ public record Enrollment(
         }
     }
 
-    /** A name that a member has chosen, safe for terminals and commands. */
+    /** Sanitizes a name chosen by a member for use in terminals and shell commands. */
     public static String printable(String host) {
         String safe = host.replaceAll("[^A-Za-z0-9._-]", "_");
         return safe.isEmpty() ? "_" : safe.substring(0, Math.min(safe.length(), MAX_HOST_CHARS));
     }
 
     /**
-     * Asks one load balancer. Blocks for some seconds.
+     * Sends an enrollment request to one load balancer. May block for several seconds.
      *
-     * @throws TrustException if something else answers there
+     * @throws TrustException if the peer is not a load balancer of this cluster
      */
     static Answer ask(InetSocketAddress address, EnrollmentClient client, Role role, String host, MachineKey key)
             throws IOException, TrustException, RefusedException {

@@ -12,10 +12,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The seeds of a provider, and those that a member knows itself: the load balancers that it remembers, and its own machine.
+ * Adds two kinds of addresses to a provider's seeds. The first are the load balancers that this member remembers.
  *
- * <p>The latter makes {@code --join localhost} work without a cluster secret. Then a load balancer does not listen on loopback but on
- * the machine's private address, so that address is added to each loopback seed.
+ * <p>The second is this machine's private address, which is added for each loopback seed. A load balancer without a
+ * cluster secret listens only on that address, so {@code --join localhost} would otherwise fail.
  */
 public final class KnownSeeds implements SeedProvider {
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "::1");
@@ -30,7 +30,11 @@ public final class KnownSeeds implements SeedProvider {
         this(wrapped, List::of);
     }
 
-    /** @param remembered load balancers that this member has met; must not block */
+    /**
+     * Wraps a seed provider.
+     *
+     * @param remembered supplies the load balancers that this member has seen before; must not block
+     */
     public KnownSeeds(SeedProvider wrapped, Supplier<List<Seed>> remembered) {
         this.wrapped = wrapped;
         this.remembered = remembered;
@@ -51,7 +55,10 @@ public final class KnownSeeds implements SeedProvider {
         return List.copyOf(seeds);
     }
 
-    /** Whether the seed source shows that the cluster spans several machines. Unknown for a file. */
+    /**
+     * Returns whether the seed source indicates that the cluster spans several machines. Returns false for a seed file,
+     * where this is unknown.
+     */
     boolean hasOtherHosts() {
         try {
             return isRemote()

@@ -30,9 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The membership of a load balancer in a cluster without a secret. Its port listens on one address only. When this host gets
- * another address, for example because the network started late, the load balancer leaves the cluster and joins it again
- * there. Backends find it by its seeds, and their applications are served all the time. Thread-safe.
+ * A load balancer membership that follows address changes, for clusters without a secret. The cluster port is bound to
+ * a single address. When the host's address changes, for example because the network came up late, the load balancer
+ * leaves the cluster and rejoins at the new address. Backends find it again through its seeds, and their applications
+ * are served without interruption. Thread-safe.
  */
 public final class MovingMembership implements Membership {
     private static final Logger log = LoggerFactory.getLogger(MovingMembership.class);
@@ -46,9 +47,15 @@ public final class MovingMembership implements Membership {
     private final AdvertisedAddress own;
     private final Joining joining;
     private final Runnable moved;
-    /** The thread that the caller watches may end with a membership, so each one is asked through this list. */
+    /**
+     * The executors that the watchdog uses to detect stuck membership threads. Rejoining at a new address replaces
+     * those threads, so each executor forwards to whichever thread is current.
+     */
     private final List<FollowingThread> threads = new ArrayList<>();
-    /** Tasks for the time when this member has joined. A membership that ends before that forgets them. */
+    /**
+     * Callbacks to run once this member has joined the cluster. They are kept here so that they can be registered again
+     * if an address change restarts the join.
+     */
     private final List<Once> whenJoined = new CopyOnWriteArrayList<>();
 
     private volatile Membership current;
@@ -67,10 +74,10 @@ public final class MovingMembership implements Membership {
     }
 
     /**
-     * Joins the cluster as {@link ClusterSetup#join} does. The membership moves only if the configuration leaves the address
-     * of the cluster port open.
+     * Joins the cluster like {@link ClusterSetup#join}. The membership follows address changes only if no address is
+     * configured for the cluster port.
      *
-     * @param moved runs after each move
+     * @param moved called after each move to a new address
      */
     public static Membership join(
             ScrimpConfig config,
@@ -95,8 +102,8 @@ public final class MovingMembership implements Membership {
     }
 
     /**
-     * Blocks until this member has joined, however often the address changes meanwhile, or until {@link #close}. On the
-     * watcher's thread.
+     * Rejoins the cluster at a new address. Blocks the watcher's thread until the join succeeds or {@link #close} is
+     * called, following any further address changes.
      */
     private synchronized void move(InetAddress address) {
         if (closed) {
@@ -122,13 +129,14 @@ public final class MovingMembership implements Membership {
         }
     }
 
-    /** Returns why it failed, or null. */
+    /** Tries to join at the address. Returns null on success, or the error message. */
     private @Nullable String join(InetAddress address) {
         try {
             current = joining.at(address);
             return null;
         } catch (StartException | RuntimeException | OutOfMemoryError e) {
-            // All of them, because nobody else would try again.
+            // Catch unchecked failures too. If one escaped, it would end the retry loop, and nothing else would try to
+            // rejoin the cluster.
             return String.valueOf(e.getMessage());
         }
     }
@@ -141,7 +149,7 @@ public final class MovingMembership implements Membership {
         }
     }
 
-    /** Runs a task only the first time. */
+    /** Runs a task at most once. */
     private static final class Once implements Runnable {
         private final Runnable task;
         private final AtomicBoolean begun = new AtomicBoolean();
@@ -159,8 +167,12 @@ public final class MovingMembership implements Membership {
     }
 
     /**
-     * Runs tasks on a thread of the present membership, and the last one again after a move, because it may be lost.
-     * Between two memberships there is no thread that could hang, so the caller runs them.
+     * Forwards the watchdog's test tasks to a thread of the current membership. The watchdog considers the thread stuck
+     * if a task does not run.
+     *
+     * <p>Rejoining at a new address replaces the thread, which must not cause a false alarm. While there is no thread,
+     * tasks therefore run on the caller's thread. After rejoining, the last task is submitted again, in case the old
+     * thread dropped it.
      */
     private final class FollowingThread implements Executor {
         private final int index;

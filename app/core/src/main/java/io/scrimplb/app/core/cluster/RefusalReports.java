@@ -15,16 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What load balancers refuse of this backend's announcement. Logs each new line once, and once when nothing is refused
- * any more. Thread-safe.
+ * Tracks the parts of this backend's announcement that load balancers have rejected. Each new rejection is logged once,
+ * and another message is logged when all have been resolved. Thread-safe.
  */
 public final class RefusalReports {
     private static final Logger log = LoggerFactory.getLogger(RefusalReports.class);
 
-    /** By the id of the load balancer, the latest report last. */
+    /** The reports by load balancer id, with the most recent report last. */
     private final Map<String, Problems> reports = new LinkedHashMap<>(4, 1, true);
 
-    /** Takes the complete list of a load balancer; empty if nothing is refused. */
+    /** Replaces a load balancer's list of rejections. An empty list means that it accepts everything. */
     public synchronized void reported(Member loadBalancer, List<String> problems) {
         Set<String> logged = problems().stream().map(Problem::message).collect(Collectors.toCollection(HashSet::new));
         problems.stream()

@@ -25,16 +25,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a machine keeps in its state directory to get into its cluster again. There is one file for each origin, so a start with a wrong
- * secret or another invitation overwrites nothing.
+ * The data that a machine keeps in its state directory to rejoin its cluster. There is one file for each invitation,
+ * token or secret that the machine has joined with, so starting with the wrong one overwrites nothing.
  *
- * @param origin id of the invitation, token or configured secret that it began with; {@value #GENERATED} for a secret that it made itself
- * @param name that the invitation has given it; empty for its host name
- * @param secrets the oldest first, the present one last. Empty for a backend with a token, and while the configured secret is the present one
- * @param token the credential of a backend that has enrolled
- * @param key of a load balancer
- * @param addresses of load balancers, the latest first. Empty if its configuration names them
- * @param local where a backend on the same machine reaches this load balancer
+ * @param origin the id of that invitation, token or secret; {@value #GENERATED} if the machine generated the secret
+ * @param name the name assigned by the invitation, or empty to use the host name
+ * @param secrets the secrets from oldest to current. Empty for a backend with a token, and while the configured secret
+ *     is still current
+ * @param token the credential of an enrolled backend
+ * @param key the machine key of a load balancer
+ * @param addresses the load balancer addresses, most recent first. Empty if they come from the configuration
+ * @param local the address at which a backend on the same machine reaches this load balancer
  */
 record SavedCredential(
         String origin,
@@ -50,7 +51,7 @@ record SavedCredential(
 
     private static final String ENDING = ".json";
 
-    /** Writes secrets and keys in the clear. */
+    /** A JSON binding that writes secrets and keys in plain text. */
     static final JsonBinding BINDING = JsonBinding.STANDARD
             .withZeroForAbsent()
             .with(ClusterSecret.class, String.class, ClusterSecret::reveal, text -> ClusterSecret.parse(text, true))
@@ -58,23 +59,28 @@ record SavedCredential(
             .with(MachineKey.class, String.class, MachineKey::reveal, MachineKey::parse)
             .with(Seed.class, String.class, Seed::hostPort, text -> Seed.parse(text, Seed.DEFAULT_PORT));
 
-    /** One that has nothing to save yet. */
+    /** Creates an empty credential. */
     static SavedCredential of(String origin, String cluster) {
         return new SavedCredential(
                 origin, cluster, "", List.of(), Optional.empty(), Optional.empty(), List.of(), Optional.empty());
     }
 
-    /** Tells nothing about the secret. */
+    /**
+     * Derives the id of a saved credential from the secret that the machine first joined with. The id reveals nothing
+     * about the secret.
+     */
     static String originOf(ClusterSecret secret) {
         return HexFormat.of().formatHex(secret.deriveKey("name of the saved credential"), 0, 16);
     }
 
-    /** The roles have a directory each, because they may run as different users. */
+    /**
+     * Returns the credential directory of a role. Each role has its own, because the roles may run as different users.
+     */
     static StateDirectory directory(Path state, Role role) {
         return new StateDirectory(state).below(role == Role.BACKEND ? "backend-credentials" : "credentials");
     }
 
-    /** Whether it is all that a machine needs. */
+    /** Returns whether this credential alone is sufficient to join the cluster. */
     boolean isComplete() {
         return token.isPresent() || !secrets.isEmpty();
     }
@@ -99,7 +105,10 @@ record SavedCredential(
         return new SavedCredential(origin, clusterName, name, secrets, token, key, addresses, Optional.of(next));
     }
 
-    /** Puts addresses before those that it has, and forgets the oldest. */
+    /**
+     * Returns a copy with the given addresses at the front of the list. The oldest addresses are dropped if the list
+     * gets too long.
+     */
     SavedCredential remembering(List<Seed> latest) {
         List<Seed> all = Stream.concat(latest.stream(), addresses.stream())
                 .distinct()
@@ -108,15 +117,19 @@ record SavedCredential(
         return new SavedCredential(origin, cluster, name, secrets, token, key, all, local);
     }
 
-    /** As {@link #readAll}, for the directory of a process that may have another user. */
+    /**
+     * Like {@link #readAll}, but returns an empty list if the directory is unreadable, since it may belong to another
+     * user.
+     */
     static List<SavedCredential> readIfAllowed(StateDirectory directory) throws StartException {
         return Files.isReadable(directory.path()) ? readAll(directory) : List.of();
     }
 
     /**
-     * All that a directory has, the one written last first.
+     * Reads all credentials in a directory, most recently written first.
      *
-     * @throws StartException if a file is damaged or cannot be read. Going on without it would found a second cluster
+     * @throws StartException if a file is corrupt or unreadable. If the file were skipped, a load balancer would
+     *     generate a new secret and start a separate cluster
      */
     static List<SavedCredential> readAll(StateDirectory directory) throws StartException {
         if (!Files.isDirectory(directory.path())) {
@@ -133,7 +146,7 @@ record SavedCredential(
                     .sorted(Comparator.comparing(written::get, Comparator.reverseOrder()))
                     .toList();
         } catch (IOException | IllegalArgumentException e) {
-            // Not the parser's text, which may quote a key.
+            // Omit the parser's message, because it may quote a key.
             String why = e instanceof FileSystemException io ? "cannot be read: " + IoErrorText.text(io) : "is damaged";
             throw new StartException(
                     StartException.Kind.CONFIGURATION,
@@ -149,11 +162,12 @@ record SavedCredential(
         return saved;
     }
 
-    /** It is on disk when this returns. */
+    /** Writes the credential durably to disk. */
     void write(StateDirectory directory) throws IOException {
         String text = BINDING.toText(this);
         try {
-            // Also without a change, because the file that was written last counts.
+            // Write even if nothing changed, to update the modification time. At startup, the newest credential file
+            // takes precedence.
             directory.write(origin + ENDING, text);
         } catch (IOException e) {
             if (!isIn(directory, text)) {

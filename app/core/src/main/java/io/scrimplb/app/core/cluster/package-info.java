@@ -1,6 +1,6 @@
 /**
- * Joins a cluster as the configuration says, and follows the address of this host. Both roles use it, and so does a
- * load balancer that joins its parents.
+ * Joins the configured cluster and tracks changes to this host's address. This package is used by both roles, and by a
+ * load balancer that joins the cluster of its parents.
  */
 @NullMarked
 package io.scrimplb.app.core.cluster;

@@ -5,31 +5,34 @@ import io.scrimplb.membership.Role;
 import java.util.Optional;
 
 /**
- * The address for health checks, metrics and the API.
+ * The configuration of the admin address, which serves health checks, metrics and the API.
  *
- * @param address the configured address; empty for the default of the role
- * @param off whether there is no admin address
- * @param token token that clients must send; set if {@code address} is not loopback, unless it is generated
- * @param generatesToken whether the process makes a token if none is set
+ * @param address the configured address, or empty for the role's default
+ * @param off whether the admin address is disabled
+ * @param token the token that clients must send; required for a non-loopback address unless it is generated
+ * @param generatesToken whether the process generates a token if none is set
  */
 public record AdminConfig(Optional<HostPort> address, boolean off, Optional<String> token, boolean generatesToken) {
 
-    /** The value of {@code admin-address} for none. */
+    /** The value of {@code admin-address} that disables it. */
     public static final String OFF = "off";
     /** Default for a load balancer. */
     public static final HostPort LOAD_BALANCER_DEFAULT = new HostPort("127.0.0.1", 9494);
     /** Default for a backend. Its port differs so that both roles can run on one machine. */
     public static final HostPort BACKEND_DEFAULT = new HostPort("127.0.0.1", 9495);
 
-    /** 16 random letters and digits have 95 bits; 16 hexadecimal digits still have 64. */
+    /**
+     * Minimum length of a strong token. 16 random letters and digits provide 95 bits of entropy, and 16 hexadecimal
+     * digits still provide 64.
+     */
     static final int MIN_TOKEN_CHARACTERS = 16;
 
-    /** Whether a token is so short that somebody who tries many can find it. */
+    /** Returns whether a token is short enough to be guessed by brute force. */
     public static boolean isWeak(String token) {
         return token.length() < MIN_TOKEN_CHARACTERS;
     }
 
-    /** The address for a process in this role. Empty if the admin address is off. */
+    /** Returns the admin address for the given role, or empty if it is disabled. */
     public Optional<HostPort> addressFor(Role role) {
         if (off) {
             return Optional.empty();

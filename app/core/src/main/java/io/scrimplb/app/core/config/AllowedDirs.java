@@ -8,21 +8,27 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The directories in which an application's files and sockets have to be. A link may appear at any time, so a path is checked when it is
- * read from the configuration, and again whenever it is used.
+ * The directories to which an application's files and sockets are confined. A symbolic link can appear at any time, so
+ * a path is checked both when the configuration is read and whenever the path is used.
  *
- * @param only absolute paths; empty for no limit
+ * @param only the allowed absolute paths, or empty for no restriction
  */
 public record AllowedDirs(Optional<List<Path>> only) {
 
-    /** For what the operator writes into the configuration file itself. */
+    /** No restriction. Used for paths that the operator writes in the main configuration file. */
     public static final AllowedDirs ANY = new AllowedDirs(Optional.empty());
 
     public static AllowedDirs of(List<Path> directories) {
         return new AllowedDirs(Optional.of(List.copyOf(directories)));
     }
 
-    /** These and a path that the operator names. One within them gets no right of its own, because others could replace it by a link. */
+    /**
+     * Returns a copy that also allows a path given by the operator.
+     *
+     * <p>A path inside an allowed directory must not get an entry of its own. If {@code /srv/site} were listed beside
+     * {@code /srv}, anyone who can write to {@code /srv} could replace it with a link to {@code /etc}, which would then
+     * be allowed.
+     */
     AllowedDirs with(Path named) {
         return only.filter(
                         all -> all.stream().noneMatch(one -> named.startsWith(one) || named.startsWith(resolved(one))))
@@ -30,16 +36,16 @@ public record AllowedDirs(Optional<List<Path>> only) {
                 .orElse(this);
     }
 
-    /** Whether a path is allowed as far as it exists now. */
+    /** Returns whether a path is allowed, after resolving symbolic links in the part of it that currently exists. */
     public boolean contains(Path path) {
         return only.isEmpty() || enclosing(resolved(path)).isPresent();
     }
 
     /**
-     * The allowed directory that contains a path. Without a limit, that is the path itself.
+     * Returns the allowed directory that contains a path, or the path itself if there is no restriction.
      *
-     * @param real a path without links
-     * @throws FileSystemException if there is none
+     * @param real a path without symbolic links
+     * @throws FileSystemException if the path is outside all allowed directories
      */
     public Path base(Path real) throws FileSystemException {
         return only.isEmpty()

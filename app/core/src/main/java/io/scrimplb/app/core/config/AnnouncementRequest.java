@@ -28,11 +28,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The body of a request that announces an application to the admin API. It has the keys of {@code backend-config.applications}, and {@code
- * address}. Its author is not trusted: it can use neither files nor environment variables of this host, so {@code ca} is
- * the certificates themselves.
+ * The body of an admin API request that announces an application. It has the keys of {@code
+ * backend-config.applications} plus {@code address}. The sender is untrusted and cannot refer to this host's files or
+ * environment variables, so {@code ca} must contain the certificates inline.
  *
- * @param address address of the application; empty for the one that the request came from
+ * @param address the application's address, or empty to use the source address of the request
  */
 public record AnnouncementRequest(Application application, Optional<InetAddress> address) {
     private static final String BODY = "body";
@@ -57,10 +57,10 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
             });
 
     /**
-     * Reads a request.
+     * Parses and validates a request body.
      *
-     * @param name of the application, which the body may repeat
-     * @param json an object
+     * @param name the application name, which the body may repeat
+     * @param json a JSON object
      */
     public static AnnouncementRequest read(String name, String json) throws ConfigException {
         ProblemList problems = new ProblemList();
@@ -104,7 +104,10 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
         return new Mapping(mapping.origin(), entries);
     }
 
-    /** For authors who may name no file of this host. */
+    /**
+     * Returns the type with which to parse a key's value. The input must not refer to files on this host, so {@code ca}
+     * takes inline certificates.
+     */
     static ValueType<?> typeOf(Key<?> key, Values siblings) {
         return key.name().equals(ApplicationSchema.CA.name()) ? CERTIFICATES : key.type();
     }

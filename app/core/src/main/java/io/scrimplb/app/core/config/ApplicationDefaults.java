@@ -25,28 +25,41 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of applications. For each key the first of these that sets it counts: the operator's document for the application, the
- * application itself, the operator's document for all applications, the configuration file of the load balancer, the built-in default.
- * The filters of all these add up, in the opposite order.
+ * Computes the effective settings of applications. Immutable and thread-safe. Each key is taken from the first of these
+ * sources that sets it:
  *
- * <p>Reads what applications set, which may come from members with join tokens: the schema of the configuration checks and bounds every
- * value. Immutable and thread-safe.
+ * <ol>
+ * <li>the operator's document for the application
+ * <li>the application itself
+ * <li>the operator's document for all applications
+ * <li>the load balancer's configuration file
+ * <li>the built-in default
+ * </ol>
+ *
+ * <p>Filters are not overridden but concatenated, starting from the bottom of the list.
+ *
+ * <p>An application's own settings may come from an untrusted backend, so every value is validated against the
+ * configuration schema.
  */
 public final class ApplicationDefaults {
-    /** Without a configuration. */
+    /** The defaults that apply when nothing is configured. */
     public static final ApplicationDefaults BUILT_IN = new ApplicationDefaults(Mapping.empty(ValueOrigin.DEFAULT));
 
     private final Mapping fromFile;
-    /** Those of the file with the operator's over them. */
+    /** The defaults from the configuration file, overlaid with the operator's document for all applications. */
     private final Mapping common;
-    /** What the operator decided, for the applications for which there is something. */
+    /** The operator's overrides by application name, for the applications that have any. */
     private final Map<String, SettingsDocument> overrides;
-    /** Whether all filters that every application has can be read. */
+    /** Whether all filters that apply to every application could be parsed. */
     private final boolean complete;
 
     private final ApplicationSettings settings;
 
-    /** @param written valid values of {@link SettingsSchema#DEFAULTS} */
+    /**
+     * Creates the defaults from the configuration file.
+     *
+     * @param written valid values for {@link SettingsSchema#DEFAULTS}
+     */
     ApplicationDefaults(Mapping written) {
         this(written, SettingsDocument.NONE, Map.of());
     }
@@ -59,7 +72,7 @@ public final class ApplicationDefaults {
         this.settings = SettingsSchema.toSettings(read(common, SettingsSchema.MERGED, new ProblemList()));
     }
 
-    /** The same file with other decisions of the operator. */
+    /** Returns a copy that takes the operator's overrides from the given shared configuration. */
     public ApplicationDefaults with(SharedConfig shared) {
         Map<String, SettingsDocument> documents = new HashMap<>();
         shared.applications().forEach((name, application) -> {
@@ -70,28 +83,29 @@ public final class ApplicationDefaults {
         return new ApplicationDefaults(fromFile, shared.defaults(), documents);
     }
 
-    /** The settings of an application for which nothing is set. */
+    /** Returns the settings of an application that has no settings or overrides of its own. */
     public ApplicationSettings settings() {
         return settings;
     }
 
-    /** Whether the operator set something for just this application. */
+    /** Returns whether the operator has overridden settings for this particular application. */
     public boolean decides(String application) {
         return overrides.containsKey(application);
     }
 
-    /** As {@link #of}, for an application about which the operator decided nothing. */
+    /** Like {@link #of}, for an application without operator overrides. */
     public Optional<ApplicationSettings> with(String own, Consumer<String> refused) {
         return of("", own, refused);
     }
 
     /**
-     * The settings of an application.
+     * Returns the effective settings of an application.
      *
-     * @param application its name
-     * @param own what it sets itself, a JSON object with keys of the configuration; null for nothing
-     * @param refused takes a line for each of its settings that is invalid or unknown, and does not count
-     * @return empty if some filters cannot be read. The application must not be served without them, since they may protect it
+     * @param application the application name
+     * @param own the application's own settings as a JSON object with configuration keys, or null if it has none
+     * @param refused called with a message for each invalid or unknown setting that is ignored
+     * @return the settings, or empty if some filters cannot be parsed. The application must not be served then, because
+     *     those filters may protect it
      */
     public Optional<ApplicationSettings> of(String application, @Nullable String own, Consumer<String> refused) {
         if (own == null && complete && !overrides.containsKey(application)) {
@@ -102,10 +116,10 @@ public final class ApplicationDefaults {
     }
 
     /**
-     * The values of an application's settings, each with its origin. Those that are not valid are left out.
+     * Returns the effective values of an application's settings with their origins. Invalid values are omitted.
      *
-     * @param own as in {@link #of}
-     * @param from who sets {@code own}
+     * @param own see {@link #of}
+     * @param from the origin of {@code own}
      */
     public List<EffectiveValue> values(String application, @Nullable String own, ValueOrigin from) {
         SchemaReader reader = new SchemaReader(new ProblemList(), (key, siblings) -> key.type());
@@ -115,20 +129,23 @@ public final class ApplicationDefaults {
     }
 
     /**
-     * What the parents in a tree receive of an application's settings: all that somebody has set, except what this load balancer does alone.
+     * Returns the settings to announce to parent load balancers. These are all explicit settings except the ones that
+     * only this load balancer applies.
      *
-     * @param own as in {@link #of}
-     * @return a JSON object; empty if nothing is set
+     * @param own see {@link #of}
+     * @return a JSON object, or empty if nothing is set
      */
     public Optional<String> forParents(String application, @Nullable String own) {
         return merged(application, own, ValueOrigin.DEFAULT, refusal -> {}).flatMap(all -> {
             Map<String, ConfigNode.Entry> announced = new LinkedHashMap<>(all.entries());
             announced.keySet().removeAll(SettingsSchema.names(Setting.Trait.NOT_FOR_PARENTS));
-            // The parents have their own default. This one would be repeated for each application.
+            // Do not announce the default error pages. Parent load balancers have their own defaults, and the
+            // announcement would repeat these pages for every application.
             announced.remove(
                     ErrorPageSchema.ERROR_PAGES.name(), common.entries().get(ErrorPageSchema.ERROR_PAGES.name()));
             if (decidesCompression(all)) {
-                // A parent's default must not compress what is meant to stay uncompressed.
+                // This load balancer has its own compression settings for the application. Turn compression off at the
+                // parent, which might otherwise compress responses that were deliberately left uncompressed here.
                 announced.put(
                         SettingsSchema.COMPRESS.name(),
                         new ConfigNode.Entry(
@@ -149,7 +166,7 @@ public final class ApplicationDefaults {
                                 && filter.entries().containsKey(key));
     }
 
-    /** The values for an application for which nothing is set, as {@link #values}. */
+    /** Returns the {@link #values} for an application that has no settings or overrides of its own. */
     List<EffectiveValue> commonValues() {
         return values("", null, ValueOrigin.DEFAULT);
     }
@@ -161,7 +178,9 @@ public final class ApplicationDefaults {
         boolean readable = complete && above.complete();
         if (own != null) {
             ProblemList problems = new ProblemList();
-            // Only error pages and the load balancer's own configuration can make settings longer.
+            // Parse long settings, such as those with embedded error pages, without the usual size limits. This is
+            // safe: they either come from the load balancer's own configuration, or passed a length check when they
+            // were announced.
             DocumentParser parser = own.length() > WireLimits.SETTINGS_CHARS
                     ? DocumentParser.unlimited("settings", problems)
                     : new DocumentParser("settings", problems);
@@ -193,7 +212,7 @@ public final class ApplicationDefaults {
         return Optional.of(SettingsLayers.merge(above.over(new Mapping(from, ofApplication)), common));
     }
 
-    /** Why a setting is not valid; empty if it is. */
+    /** Returns the reason why a setting is invalid, or empty if it is valid. */
     static Optional<String> fault(String name, ConfigNode.Entry entry) {
         Optional<Key<?>> key = SettingsSchema.MERGED.stream()
                 .filter(known -> known.name().equals(name))
@@ -213,14 +232,17 @@ public final class ApplicationDefaults {
         return problem.path() + " " + problem.message();
     }
 
-    /** The applications that may get other settings with the other defaults. Empty if that may be any. */
+    /**
+     * Returns the names of the applications whose settings may differ under {@code other}. An empty optional means that
+     * any application may be affected.
+     */
     public Optional<Set<String>> differences(ApplicationDefaults other) {
         return complete == other.complete && JsonText.of(common).equals(JsonText.of(other.common))
                 ? Optional.of(Difference.keys(overrides, other.overrides))
                 : Optional.empty();
     }
 
-    /** Whether applications get the same settings. */
+    /** Returns whether both objects give all applications the same settings. */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof ApplicationDefaults defaults

@@ -40,7 +40,10 @@ public record ApplicationDefinition(
         return new ApplicationDefinition(application, Optional.empty(), Optional.empty(), List.of());
     }
 
-    /** Returns the position of a name in a list that is sorted by name, in the form of {@link Collections#binarySearch}. */
+    /**
+     * Searches for a name in a list that is sorted by name. The result has the same meaning as in {@link
+     * Collections#binarySearch}.
+     */
     public static int find(List<ApplicationDefinition> sorted, String name) {
         return Collections.binarySearch(
                 sorted, of(Application.named(name)), Comparator.comparing(ApplicationDefinition::name));
@@ -62,7 +65,7 @@ public record ApplicationDefinition(
         return new ApplicationDefinition(application, local, sleep, addresses);
     }
 
-    /** Returns a copy that listens at a port instead of its present address or local target. */
+    /** Returns a copy in which the given port replaces the application's current address or local target. */
     public ApplicationDefinition at(int port, @Nullable NamedEndpoint endpoint) {
         Application moved =
                 application.at(port, endpoint).withOptions(application.options().withContent(null));
@@ -75,14 +78,18 @@ public record ApplicationDefinition(
                 application.at(Application.NO_PORT, null), Optional.of(target), sleep, addresses);
     }
 
-    /** Returns the placeholder for a definition that cannot be used; see {@link Application#closed}. */
+    /**
+     * Returns a placeholder to use when this definition is unusable. The placeholder keeps the routes, so that their
+     * requests do not reach another application, but serves nothing; see {@link Application#closed}.
+     */
     public ApplicationDefinition closed() {
         return at(Application.NO_PORT, application.closed(0).endpoint());
     }
 
     /**
-     * Returns {@code next} as the replacement for this static backend, extended so that it has the protection of both
-     * definitions.
+     * Returns the definition to use when {@code next} replaces this static backend. Protective settings of the old
+     * definition, such as access filters and HSTS, are carried over, so that the replacement does not expose the
+     * application.
      */
     public ApplicationDefinition replacedBy(ApplicationDefinition next) {
         Mapping settings = SettingsLayers.replace(next.settings(), settings());
@@ -95,8 +102,9 @@ public record ApplicationDefinition(
     }
 
     /**
-     * Returns whether two definitions describe different endpoints of one application, and so may share a name. If
-     * their routes differ, the name was most likely copied by mistake.
+     * Returns whether two definitions may have the same name because they are endpoints of one application. That
+     * requires different targets and identical routes. With different routes, they are most likely separate
+     * applications whose name was copied by mistake.
      */
     boolean isAnotherEndpointOf(ApplicationDefinition other) {
         boolean samePlace = application.applicationPort() == other.application.applicationPort()

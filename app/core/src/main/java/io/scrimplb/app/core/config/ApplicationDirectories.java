@@ -10,8 +10,9 @@ import java.util.Optional;
 /**
  * Decides in which directory the file of an application is kept.
  *
- * <p>A new application goes to {@code application-config-dir} if possible. That directory may be missing or read-only, and its files may name
- * only the {@code allowed-dirs}. For those cases a process has a private directory among its saved state.
+ * <p>A new application goes to {@code application-config-dir} if possible. It goes to a private directory inside the
+ * process's state directory instead if {@code application-config-dir} is missing or read-only, or if the application
+ * refers to a path outside {@code allowed-dirs}.
  *
  * @param common the {@code application-config-dir}
  * @param own the private directory; empty if the process has no state directory
@@ -20,7 +21,7 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
     /** The name of the private directory. */
     public static final String PRIVATE_NAME = "apps.d";
 
-    /** As {@link ApplicationDirectory#find}, in both directories. */
+    /** Searches both directories with {@link ApplicationDirectory#find}. */
     public Optional<ApplicationFile> find(String name) {
         return common.flatMap(directory -> directory.find(name))
                 .or(() -> own.flatMap(directory -> directory.find(name)));
@@ -40,7 +41,11 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
         return privateIfNecessary(writable.create(name).with(flag, settings), name);
     }
 
-    /** Returns a file in the private directory if the text is valid only there, and otherwise the file itself. */
+    /**
+     * Returns the file relocated to this process's private application directory, if it is invalid where it is but
+     * valid there. This can happen because the private directory has fewer restrictions, for example on the paths that
+     * may be served. Otherwise returns the file unchanged.
+     */
     public ApplicationFile privateIfNecessary(ApplicationFile file, String name) {
         if (file.errors().isEmpty() || own.isEmpty()) {
             return file;

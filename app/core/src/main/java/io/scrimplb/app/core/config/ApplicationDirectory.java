@@ -33,26 +33,28 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A directory of application files. Each {@code *.yaml}, {@code *.yml} or {@code *.json} file holds one application or a list of them, and
- * its name is the default for theirs. Files whose name starts with a dot are ignored, because editors and tools use such names for unfinished
- * files. So is a configuration file such as {@code scrimp.json}.
+ * A directory of application files. Each {@code *.yaml}, {@code *.yml} or {@code *.json} file holds one application or
+ * a list of applications. An application without a name is named after its file. Configuration files such as {@code
+ * scrimp.json} are ignored, and so are names that start with a dot, which editors and tools use for unfinished files.
+ * Thread-safe.
  *
- * <p>People who may write to the directory may deploy applications, but may not read everything that this process can
- * read. So the files cannot use environment variables or links to other places (see {@link ContainedFile}), and of a
- * {@code ca} file only the certificates are read. Error pages must be in the directory. Thread-safe.
+ * <p>Users who can write to the directory may deploy applications, but must not gain access to everything that this
+ * process can read. Application files therefore cannot use environment variables or be links to files outside the
+ * directory (see {@link ContainedFile}). Error pages must be inside the directory, and only the certificates are taken
+ * from a {@code ca} file.
  */
 public final class ApplicationDirectory {
-    /** Limit for the number of files. More are a sign of a wrong directory. */
+    /** Maximum number of files. A larger number suggests that the wrong directory is configured. */
     public static final int MAX_FILES = 1000;
     /**
-     * Size limit for a file, enough for about 400 applications. Reading a file takes up to 60 times its size in memory,
-     * here 8 MiB, and a small backend has a heap of 32 MiB.
+     * Size limit for a file, enough for about 400 applications. Reading a file needs up to 60 times its size in memory.
+     * At this limit that is 8 MiB, a quarter of a small backend's 32 MiB heap.
      */
     static final int MAX_FILE_BYTES = 128 * 1024;
-    /** Size limit for all files together. More could not be announced. */
+    /** Maximum total size of the files. Anything larger would not fit in an announcement. */
     static final int MAX_BYTES = WireLimits.MESSAGE_BYTES;
 
-    /** Limit for warnings, because each is a line in the log. */
+    /** Maximum number of warnings, since each warning is logged. */
     private static final int MAX_NOTES = 100;
 
     private final Path directory;
@@ -60,15 +62,20 @@ public final class ApplicationDirectory {
     private final List<String> allowedUnits;
 
     /**
-     * @param directory need not exist yet
-     * @param allowedDirs within which its files may name directories and sockets
-     * @param allowedUnits the systemd services that they may name
+     * Creates an instance.
+     *
+     * @param directory the directory, which need not exist yet
+     * @param allowedDirs the directories within which application files may refer to directories and sockets
+     * @param allowedUnits the systemd services that application files may refer to
      */
     public ApplicationDirectory(Path directory, List<Path> allowedDirs, List<String> allowedUnits) {
         this(directory, AllowedDirs.of(allowedDirs), allowedUnits);
     }
 
-    /** As the other constructor. {@link AllowedDirs#ANY} is only for a directory that nobody but the user of this process can write. */
+    /**
+     * Creates an instance. Pass {@link AllowedDirs#ANY} only for a directory that is writable solely by the user
+     * running this process.
+     */
     public ApplicationDirectory(Path directory, AllowedDirs allowed, List<String> allowedUnits) {
         this.allowedUnits = List.copyOf(allowedUnits);
         this.allowed = allowed;
@@ -76,14 +83,14 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * The content of the directory at one moment.
+     * A snapshot of the directory's content.
      *
-     * @param applications in the order of the file names, one for each endpoint
-     * @param problems errors in files that were skipped, and missing error pages
-     * @param warnings warnings, one line each
-     * @param outdated the applications that go on although their file has a problem, by that file
-     * @param closed the routes of the definitions that were skipped, as in {@link ApplicationDefinition#closed}
-     * @param files the file that defines each application, by the application's name
+     * @param applications one definition per endpoint, ordered by file name
+     * @param problems errors in skipped files, and missing error pages
+     * @param warnings one-line warnings
+     * @param outdated the applications that are still served although their file has a problem, keyed by file
+     * @param closed the routes of the skipped definitions; see {@link ApplicationDefinition#closed}
+     * @param files the defining file of each application, keyed by application name
      */
     public record Reading(
             List<ApplicationDefinition> applications,
@@ -105,18 +112,19 @@ public final class ApplicationDirectory {
             this(applications, problems, warnings, Map.of(), List.of(), Map.of());
         }
 
-        /** The problems that may hide an application. */
+        /** Returns the problems that may have caused an application to be skipped. */
         public List<ConfigProblem> errors() {
             return problems.stream().filter(one -> !one.tolerated()).toList();
         }
     }
 
     /**
-     * The content of one file. Has no applications if there are other problems than missing error pages.
+     * The result of reading one file. It contains no applications if the file has any problem other than missing error
+     * pages.
      *
-     * @param text what was read; empty if the file could not be read
-     * @param named other files that it names and that were read
-     * @param closed the routes that can be made out of an invalid file
+     * @param text the file's text; empty if the file could not be read
+     * @param named the referenced files that were also read
+     * @param closed the routes that could be recovered from an invalid file
      */
     record FileReading(
             Path file,
@@ -135,9 +143,9 @@ public final class ApplicationDirectory {
         }
     }
 
-    /** An application, and where its name was written. */
+    /** An application definition with the source location of its name. */
     record Located(ApplicationDefinition application, ValueOrigin origin, String path) {
-        /** One for each endpoint. */
+        /** Returns one entry for each endpoint of the application. */
         static List<Located> of(Values values, AllowedDirs allowed) {
             return ApplicationSchema.toConfigs(values, allowed).stream()
                     .map(one -> new Located(
@@ -146,9 +154,10 @@ public final class ApplicationDirectory {
         }
 
         /**
-         * Adds it to the applications of its name, if it is a further endpoint of them.
+         * Adds this definition to the map unless its name conflicts. Definitions may share a name only if they describe
+         * different endpoints of the same application.
          *
-         * @return why it is not; empty if it was added
+         * @return an error message if the name conflicts, or empty if the definition was added
          */
         Optional<String> joinTo(Map<String, List<Located>> byName) {
             List<Located> same = byName.computeIfAbsent(application.name(), name -> new ArrayList<>());
@@ -165,14 +174,17 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * The files in the directory, by name.
+     * The files in the directory, keyed by name.
      *
-     * @param complete false if the directory exists but could not be listed, so that files may be missing here
-     * @param identity differs if another directory takes the place of this one; empty if there is none
+     * @param complete false if the directory exists but could not be listed, so files may be missing
+     * @param identity a value that changes when the directory is replaced; empty if the directory does not exist
      */
     record Listing(Map<String, Path> files, List<ConfigProblem> problems, boolean complete, String identity) {}
 
-    /** Matches the name of an application file. Its group is the default name of the applications, without an optional {@code .scrimp}. */
+    /**
+     * Matches the name of an application file. Group 1 captures the name without the extension and without {@code
+     * .scrimp}. That is the default name for the applications in the file.
+     */
     private static final Pattern FILE_NAME =
             Pattern.compile("(?!scrimp\\.[a-z]+$)([^.].*?)(?:\\.scrimp)?\\.(?:json|ya?ml)", Pattern.DOTALL);
 
@@ -185,7 +197,8 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * Finds the file that defines an application. Without a valid one, returns an invalid file that seems to be meant for it. Reads all files.
+     * Reads all files and returns the one that defines the application. If there is no valid definition, returns an
+     * invalid file that was apparently meant to define the application.
      */
     public Optional<ApplicationFile> find(String name) {
         Optional<ApplicationFile> invalid = Optional.empty();
@@ -217,7 +230,7 @@ public final class ApplicationDirectory {
         return new ApplicationFile(this, FileReading.empty(path));
     }
 
-    /** The name of the applications in a file that do not have one of their own; empty if the file is not an application file. */
+    /** Returns the default name for the applications in a file, or empty if the file is not an application file. */
     static Optional<String> defaultName(Path file) {
         Matcher name = FILE_NAME.matcher(String.valueOf(file.getFileName()));
         return name.matches() ? Optional.of(name.group(1)) : Optional.empty();
@@ -260,12 +273,15 @@ public final class ApplicationDirectory {
         return new Listing(files, problems.list(), complete, identity(directory));
     }
 
-    /** Keeps the first files by name, so that the result is always the same. */
+    /**
+     * Drops the files that exceed the total size limit. Files are counted in name order, so the result is
+     * deterministic.
+     */
     private void dropBeyondLimit(Map<String, Path> files, ProblemList problems) throws IOException {
         long bytes = 0;
         for (Map.Entry<String, Path> file : List.copyOf(files.entrySet())) {
             long size = Files.isRegularFile(file.getValue()) ? Files.size(file.getValue()) : 0;
-            // A file that is too large by itself is refused when it is read.
+            // Leave an oversized file out of the total. It is rejected later, when it is read.
             bytes += size > MAX_FILE_BYTES ? 0 : size;
             if (bytes > MAX_BYTES) {
                 files.remove(file.getKey());
@@ -297,7 +313,7 @@ public final class ApplicationDirectory {
         return read(file, text, problems);
     }
 
-    /** As if the file had this text. */
+    /** Parses the given text as if it were the content of the file. */
     FileReading read(Path file, String text) {
         ProblemList problems = new ProblemList();
         if (text.getBytes(StandardCharsets.UTF_8).length > MAX_FILE_BYTES) {
@@ -339,7 +355,10 @@ public final class ApplicationDirectory {
         return new FileReading(file, source.orElse(""), named, located, inlined.missingPages(), warnings, List.of());
     }
 
-    /** If two files have different applications with the same name, the first file wins. */
+    /**
+     * Combines the results of all files. If two files define different applications with the same name, the first file
+     * wins.
+     */
     static Reading combine(Collection<FileReading> readings, List<ConfigProblem> listingProblems) {
         List<ConfigProblem> problems = new ArrayList<>(listingProblems);
         List<String> warnings = new ArrayList<>();
@@ -381,7 +400,10 @@ public final class ApplicationDirectory {
                 files);
     }
 
-    /** Reads {@code ca} files with less detailed error messages. */
+    /**
+     * Returns the type with which to parse a key. Errors about a {@code ca} file are kept vague, so that the author of
+     * an application file cannot use them to learn about other files on this host.
+     */
     private static ValueType<?> typeOf(Key<?> key, Values siblings) {
         return key.name().equals(ApplicationSchema.CA.name()) ? PemTypes.GUARDED_AUTHORITIES : key.type();
     }

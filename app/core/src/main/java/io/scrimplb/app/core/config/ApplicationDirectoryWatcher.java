@@ -20,18 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches an application directory and reports changes of its content within two seconds. Uses file events of the
- * operating system, and a scan every second for network file systems and containers, which do not report all events.
+ * Watches an application directory and reports changes within two seconds. It uses the operating system's file events.
+ * It also scans every second, because network file systems and containers do not report all events.
  *
- * <p>The consumer gets the first reading on the thread that calls {@link #start}, before that returns. It gets all
- * others on the watcher's own daemon thread or in {@link #scanNow}, one at a time. The watcher does not log problems; they are in the reading.
+ * <p>Each result is passed to the consumer as a {@code Reading}. {@link #start} delivers the first result on the
+ * caller's thread before returning. Later results are delivered one at a time, on the watcher's daemon thread or in
+ * {@link #scanNow}. Problems are included in the result and are not logged.
  */
 public final class ApplicationDirectoryWatcher implements AutoCloseable {
     /** Time between two scans if there is no event. */
     private static final Duration RESCAN = Duration.ofSeconds(1);
-    /** The same while a file seems to be half written. */
+    /** Time between two scans while a file appears to be partly written. */
     private static final Duration RESCAN_UNSETTLED = Duration.ofMillis(100);
-    /** Saving a file causes several events. Waits this long for the others. */
+    /** How long to wait for further events, because saving a file causes several. */
     private static final Duration GATHER = Duration.ofMillis(20);
 
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
@@ -62,9 +63,9 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
     }
 
     /**
-     * Starts to watch a directory, which need not exist yet.
+     * Starts watching a directory, which need not exist yet.
      *
-     * @param files keep the last valid content of each file for the next start; empty without a state directory
+     * @param files stores the last valid content of each file across restarts; empty if there is no state directory
      */
     public static ApplicationDirectoryWatcher start(
             ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
@@ -77,12 +78,15 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
     /** Stops watching. Waits up to two seconds for the consumer to finish. */
     @Override
     public void close() {
-        // First, because it ends the worker's wait.
+        // Close the watch service first, which wakes up the worker.
         events.ifPresent(ApplicationDirectoryWatcher::closeQuietly);
         worker.close(CLOSE_WAIT);
     }
 
-    /** If the consumer fails, it gets the same reading again after the next scan. */
+    /**
+     * Waits for an event or the next scan time, then scans. If the consumer fails, it receives the same reading again
+     * after the next scan.
+     */
     private void poll() {
         saveValidTexts();
         try {
@@ -98,7 +102,9 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
         lastValid.ifPresent(files -> files.save(scan.validTexts()));
     }
 
-    /** Scans the directory on the calling thread. When this returns, the consumer has got the changes that were made before. */
+    /**
+     * Scans the directory on the calling thread. On return, the consumer has received all changes made before the call.
+     */
     public synchronized void scanNow() {
         Reading reading = scan.scan();
         if (!reading.equals(last)) {
@@ -124,7 +130,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
         }
     }
 
-    /** Registers for events, again if the directory was created or replaced. */
+    /** Registers for file events if necessary, such as after the directory was created or replaced. */
     private void register() {
         if (events.isEmpty() || (watchKey != null && watchKey.isValid())) {
             return;

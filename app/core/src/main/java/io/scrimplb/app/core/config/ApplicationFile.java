@@ -26,13 +26,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One version of a file in an {@link ApplicationDirectory}, which has been checked as the directory would check it. The methods that change the
- * text keep its comments and return a new version. Nothing reaches the disk before {@link #save}. Immutable.
+ * One version of a file in an {@link ApplicationDirectory}, validated by the same rules as a file read from that
+ * directory. The editing methods preserve comments and return a new version. Nothing is written to disk until {@link
+ * #save} is called. Immutable.
  */
 public final class ApplicationFile {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-    /** The keys that say where an application runs. It can have only one of them. */
+    /** The mutually exclusive keys that specify where an application runs. */
     private static final List<String> TARGETS = List.of(
             ApplicationSchema.APPLICATION_PORT.name(),
             LocalTargetSchema.ADDRESS.name(),
@@ -54,7 +55,7 @@ public final class ApplicationFile {
         return reading.file();
     }
 
-    /** Empty if the file does not exist, or is to be deleted. */
+    /** Returns the file's text, which is empty if the file does not exist or is to be deleted. */
     public String text() {
         return reading.text();
     }
@@ -64,37 +65,40 @@ public final class ApplicationFile {
         return UUID.nameUUIDFromBytes(text().getBytes(StandardCharsets.UTF_8)).toString();
     }
 
-    /** One definition for each endpoint; none if the file is invalid. */
+    /** Returns one definition per endpoint, or an empty list if the file is invalid. */
     public List<ApplicationDefinition> applications() {
         return reading.applications().stream().map(Located::application).toList();
     }
 
-    /** The endpoints of one application. */
+    /** Returns the endpoints of the named application. */
     public List<ApplicationDefinition> endpoints(String name) {
         return applications().stream().filter(one -> one.name().equals(name)).toList();
     }
 
-    /** The mistakes that keep the file, or one of its applications, from being used. */
+    /** Returns the errors that make the file or one of its applications unusable. */
     public List<ConfigProblem> errors() {
         return ApplicationDirectory.combine(List.of(reading), List.of()).errors();
     }
 
-    /** Whether the file has no errors, and all the error pages that it names exist. */
+    /** Returns whether the file has no errors and all error pages that it refers to exist. */
     public boolean isComplete() {
         return errors().isEmpty() && reading.problems().isEmpty();
     }
 
-    /** Returns a version with another text. */
+    /** Returns a version of this file with the given text. */
     public ApplicationFile withText(String text) {
         return new ApplicationFile(directory, directory.read(path(), text));
     }
 
-    /** Returns the version in which the file does not exist. */
+    /** Returns a version of this file that represents its deletion. */
     public ApplicationFile deleted() {
         return new ApplicationFile(directory, FileReading.empty(path()));
     }
 
-    /** Returns the keys of an application's first entry as they are written, with numbers and booleans as strings. Empty if it is not valid. */
+    /**
+     * Returns the first entry for the named application as it is written in this file, with numbers and booleans as
+     * strings. Returns empty if the file has no valid definition of the application.
+     */
     public Optional<JsonNode> keys(String name) {
         try {
             DocumentEditor editor = editor();
@@ -108,10 +112,14 @@ public final class ApplicationFile {
     }
 
     /**
-     * Returns a version in which an application has the parts that a flag names, and then some further keys. Its other keys stay as they are.
+     * Returns a version of this file with one application updated. The flag is applied first, and then {@code
+     * settings}. The application's other keys are unchanged.
      *
-     * @param settings replace the keys with the same names; a null value removes its key
-     * @throws IllegalArgumentException if the application has several entries, and the flag has a target or they differ in one of the settings
+     * <p>An application can have several entries in the file, one per endpoint. Setting its target is then ambiguous,
+     * and so is changing a setting that differs between the entries.
+     *
+     * @param settings the keys to replace; a null value removes its key
+     * @throws IllegalArgumentException if the change is ambiguous
      */
     public ApplicationFile with(ApplicationFlag flag, ObjectNode settings) throws UneditableException {
         boolean isNew = text().isEmpty();
@@ -191,7 +199,10 @@ public final class ApplicationFile {
         return text.matches("[1-9][0-9]{0,4}") ? NODES.numberNode(Integer.parseInt(text)) : NODES.textNode(text);
     }
 
-    /** Returns the name under which an entry has a key already, since some keys have aliases. For a new key, that is the usual name. */
+    /**
+     * Returns the name or alias that an entry already uses for a key, or the preferred name if the entry does not have
+     * the key.
+     */
     private static String spelling(String name, JsonNode entry) {
         for (Key<?> key : ApplicationSchema.APPLICATION.keys()) {
             if (key.matches(name)) {
@@ -206,7 +217,10 @@ public final class ApplicationFile {
         return name;
     }
 
-    /** Returns a version without an application. Its text is empty if no other application is left. */
+    /**
+     * Returns a version of this file with the named application removed. The new version has empty text if no other
+     * application is left.
+     */
     public ApplicationFile without(String name) throws UneditableException {
         if (endpoints(name).size() == applications().size()) {
             return deleted();
@@ -252,7 +266,8 @@ public final class ApplicationFile {
             throw new IOException("it is a symbolic link, so edit its target instead");
         } else {
             try (var replacement = new FileReplacement(path(), "")) {
-                // The owner may change, because this process is the one that has to read the file.
+                // Replacing the file may change its owner to this process's user. That is acceptable, because this
+                // process is the one that has to read the file.
                 replacement.write(text());
                 replacement.commit();
             }

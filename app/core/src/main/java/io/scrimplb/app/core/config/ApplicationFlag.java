@@ -28,12 +28,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The value of {@code --app} and {@code scrimp add}: {@code NAME=PORT[/PROTOCOL][@LISTEN-PORT][,DOMAIN[/PATH]...]}, such as {@code db=5432/tcp@8500}.
- * The listen port may also follow a domain, as in {@code blog=8081,blog.example.com@8443}. {@code HOST:PORT} may stand in place of the port. A
- * directory that begins with {@code /} or {@code ./}, or {@code unix:PATH}, may stand in place of port and protocol, and so may a URL such as
- * {@code https://nas.lan:5001}.
+ * The value of {@code --app} and {@code scrimp add}: {@code NAME=TARGET[@LISTEN-PORT][,DOMAIN[/PATH]...]}, such as
+ * {@code db=5432/tcp@8500}. The target is one of:
  *
- * @param target the port, {@code HOST:PORT}, a URL with its port, an absolute directory, or {@code unix:PATH}; empty only after {@link #parseChange}
+ * <ul>
+ * <li>{@code [HOST:]PORT[/PROTOCOL]}
+ * <li>a directory that begins with {@code /} or {@code ./}
+ * <li>{@code unix:PATH}
+ * <li>a URL such as {@code https://nas.lan:5001}
+ * </ul>
+ *
+ * <p>The listen port may also follow a domain, as in {@code blog=8081,blog.example.com@8443}.
+ *
+ * @param target the port, {@code HOST:PORT}, a URL with its port, an absolute directory, or {@code unix:PATH}; empty
+ *     only after {@link #parseChange}
  * @param protocol empty for the default, http
  * @param listenPort empty if the load balancer chooses it
  * @param paths the same on all domains; empty for all paths
@@ -65,7 +73,7 @@ public record ApplicationFlag(
                 application.paths().equals(List.of("/")) ? List.of() : application.paths());
     }
 
-    /** The text that {@link #parse} turns into the same, in any working directory. */
+    /** Returns a text form that {@link #parse} converts back to an equal flag, regardless of the working directory. */
     public String text() {
         StringBuilder text = new StringBuilder(name + "=" + target);
         protocol.filter(named -> !URL.matcher(target).matches())
@@ -75,7 +83,10 @@ public record ApplicationFlag(
         return text.toString();
     }
 
-    /** Each domain with each path, such as {@code example.com/wiki}. Empty if the application gets all requests. */
+    /**
+     * Returns every combination of domain and path, such as {@code example.com/wiki}. The list is empty if the
+     * application matches all requests.
+     */
     public List<String> routes() {
         List<String> routes = new ArrayList<>();
         for (String domain : domains.isEmpty() && !paths.isEmpty() ? List.of("") : domains) {
@@ -85,9 +96,9 @@ public record ApplicationFlag(
     }
 
     /**
-     * Checks it as an application of a file.
+     * Converts this flag to a definition, validating it like an application in a file.
      *
-     * @throws IllegalArgumentException if it is invalid; the message is one line
+     * @throws IllegalArgumentException with a one-line message if the flag is invalid
      */
     public ApplicationDefinition toConfig() {
         ProblemList problems = new ProblemList();
@@ -117,7 +128,8 @@ public record ApplicationFlag(
      */
     public static ApplicationFlag parseChange(String text) {
         String whole = text.contains("=") ? text : text + "=";
-        // A host without a port is not a target, so it must be the first domain.
+        // If the value starts with a domain, insert an empty target: "blog=example.com" becomes "blog=,example.com". A
+        // host name is a target only if it has a port.
         return parse(
                 whole.replaceFirst("^([^=]*=)(?=(?!\\./)[^,:/@]*[^,:/@0-9][^,:]*(,|$))(?![0-9]+[/@])", "$1,"), false);
     }
@@ -144,7 +156,8 @@ public record ApplicationFlag(
         if (url.matches()) {
             values.put(LocalTargetSchema.ADDRESS.name(), Scalar.of(origin, url.group(2) + url.group(3)));
             if (url.group(1).equals("https") && url.group(2).matches(".*[a-z][\\w-]*")) {
-                // As with any other client of this URL, the certificate has to be for its host, and not for our domain.
+                // Verify the target's certificate against the host name in the URL, as any HTTPS client would, instead
+                // of against the application's public domain.
                 ConfigNode host = Scalar.of(origin, url.group(2));
                 values.put(
                         ApplicationSchema.BACKEND_TLS.name(),
@@ -225,7 +238,7 @@ public record ApplicationFlag(
             for (int i = 1; i < parts.length; i++) {
                 String part = parts[i].strip();
                 String route = withoutListenPort(part);
-                // In any=80,@8080 the second part has no domain, only the listen port.
+                // Skip a part that contains only a listen port, such as "@8080" in "any=80,@8080".
                 if (!route.isEmpty() || part.isEmpty()) {
                     int path = route.indexOf('/');
                     String domain =

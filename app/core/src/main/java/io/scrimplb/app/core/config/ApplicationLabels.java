@@ -26,13 +26,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads an application from the labels of a container. A label is {@code scrimp.} and the full name of a key. Lists are separated by commas,
- * and objects are written in YAML or JSON, or as one label for each key.
+ * Reads an application from the labels of a container. A label name is {@code scrimp.} followed by the full name of a
+ * configuration key. Lists are separated by commas. Objects are written in YAML or JSON, or as one label for each key.
  *
- * <p>Labels may come from an image. So they can name no address, no file and no environment variable of this host.
+ * <p>A container inherits labels from its image, which may be untrusted. Labels therefore cannot refer to an address,
+ * or to a file or environment variable of this host.
  */
 public final class ApplicationLabels {
-    /** The first part of each label. */
+    /** The prefix of all labels. */
     public static final String ROOT = "scrimp";
 
     /** Limits the recursion. The deepest key has eight parts. */
@@ -48,7 +49,11 @@ public final class ApplicationLabels {
         this.origin = new ValueOrigin.Container(container);
     }
 
-    /** @param labels without {@code scrimp.} */
+    /**
+     * Parses and validates the labels of a container.
+     *
+     * @param labels the labels with the {@code scrimp.} prefix removed
+     */
     public static ApplicationDefinition read(String container, Map<String, String> labels) throws ConfigException {
         return new ApplicationLabels(container).read(labels);
     }
@@ -68,8 +73,8 @@ public final class ApplicationLabels {
             } else if (parts.length > MAX_PARTS) {
                 problem(Values.join(ROOT, label), "has more than " + MAX_PARTS + " parts");
             } else if (value.isBlank()) {
-                // Compose leaves an unknown variable empty. Without its domains or its filters, the application would
-                // be open.
+                // Reject an empty label, which usually comes from an undefined variable in a Compose file. Ignoring it
+                // could expose the application, for example by serving it without its filters or on every domain.
                 problem(Values.join(ROOT, label), "is empty; give it a value, or remove it");
             } else if (plain.put(key, value) != null) {
                 problem(Values.join(ROOT, label), "is set twice; remove one");
@@ -87,8 +92,11 @@ public final class ApplicationLabels {
     }
 
     /**
-     * @param type null if the key is unknown, which the schema reports
-     * @param below the labels by the rest of their names; the empty name is the value itself
+     * Builds the configuration node for one key.
+     *
+     * @param type the key's type, or null for an unknown key, which schema validation reports later
+     * @param below the labels under this key, keyed by the remainder of their names; the empty name holds the key's own
+     *     value
      */
     private ConfigNode node(@Nullable ValueType<?> type, SortedMap<String, String> below, String path) {
         String own = below.get("");
@@ -100,7 +108,7 @@ public final class ApplicationLabels {
         }
         Map<String, SortedMap<String, String>> byPart = new LinkedHashMap<>();
         below.forEach((name, value) -> {
-            // The names of users may have dots.
+            // Split the label name at the first dot, except in a map, whose keys (such as user names) may contain dots.
             int dot = type instanceof MapType<?> ? -1 : name.indexOf('.');
             byPart.computeIfAbsent(dot < 0 ? name : name.substring(0, dot), part -> new TreeMap<>())
                     .put(dot < 0 ? "" : name.substring(dot + 1), value);

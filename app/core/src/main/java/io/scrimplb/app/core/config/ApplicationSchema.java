@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The keys of an application, in the configuration of a backend or in an application file. */
 final class ApplicationSchema {
-    /** More than any machine has. */
+    /** An upper bound that exceeds the memory of any machine. */
     private static final long MAX_MEMORY_BYTES = 64L << 40;
 
     static final Key<String> NAME = Key.of(
@@ -122,7 +122,7 @@ final class ApplicationSchema {
             ObjectType.optional(CPU, MEMORY),
             "Resources that the application needs. This setting has no effect.");
 
-    /** Keys of an application on a backend and of one in {@code static-backends}. */
+    /** The keys shared by backend applications and entries of {@code static-backends}. */
     private static final List<Key<?>> COMMON = List.of(
             LISTEN_PORT,
             PROTOCOL,
@@ -136,7 +136,7 @@ final class ApplicationSchema {
             HSTS,
             RESOURCES);
 
-    /** Keys that need requests, which tcp, tls and udp do not have. */
+    /** The keys that apply to HTTP requests and are therefore invalid for tcp, tls and udp. */
     static final List<Key<?>> HTTP_ONLY = Stream.concat(
                     Stream.of(HSTS),
                     SettingsSchema.OWN.stream()
@@ -144,7 +144,7 @@ final class ApplicationSchema {
                                     .contains(key.name())))
             .toList();
 
-    /** Further keys that udp cannot have. */
+    /** Additional keys that are invalid for udp. */
     static final List<Key<?>> NOT_FOR_UDP = Stream.concat(
                     Stream.of(PROXY_PROTOCOL, SleepSchema.SLEEP_AFTER),
                     SettingsSchema.OWN.stream()
@@ -160,14 +160,17 @@ final class ApplicationSchema {
             SleepSchema.SLEEP_AFTER,
             SleepSchema.UNIT);
 
-    /** The type of an application as its file has it, where the name of the file is the default for its name. */
+    /**
+     * Returns the type of an application in an application file, where the name is optional and defaults to the file
+     * name.
+     */
     static ObjectType inFile() {
         List<Key<?>> keys = new ArrayList<>(APPLICATION.keys());
         keys.set(keys.indexOf(NAME), NAME.optional());
         return new ObjectType(false, keys);
     }
 
-    /** The type of an application that has all common keys. */
+    /** Returns an application type with the given keys followed by all common keys. */
     static ObjectType withCommon(Key<?>... first) {
         List<Key<?>> keys = new ArrayList<>(List.of(first));
         keys.addAll(COMMON);
@@ -177,7 +180,7 @@ final class ApplicationSchema {
 
     private ApplicationSchema() {}
 
-    /** One for each endpoint. */
+    /** Returns one definition for each endpoint of the application. */
     static List<ApplicationDefinition> toConfigs(Values values, AllowedDirs allowed) {
         return LocalTargetSchema.atEachAddress(toConfig(values, allowed), values, allowed);
     }
@@ -208,7 +211,7 @@ final class ApplicationSchema {
                 application, LocalTargetSchema.toTarget(values, allowed), SleepSchema.toConfig(values), List.of());
     }
 
-    /** An empty list means the same as an absent one: all paths. */
+    /** Returns the path prefixes. An empty list, like an absent one, matches all paths. */
     static List<String> paths(Values values) {
         List<String> paths = values.need(PATHS);
         return paths.isEmpty() ? List.of("/") : paths;
@@ -233,7 +236,7 @@ final class ApplicationSchema {
                 "");
     }
 
-    /** The settings as they are announced. An application with files is compressed unless it says otherwise. */
+    /** Returns the settings to announce. Compression is enabled by default for an application that serves files. */
     static Mapping ownSettings(Values values) {
         Mapping written = values.written(SettingsSchema.OWN);
         if (!values.has(LocalTargetSchema.FILES)) {

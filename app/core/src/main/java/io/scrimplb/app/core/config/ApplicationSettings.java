@@ -13,13 +13,13 @@ import io.scrimplb.proxy.spec.QueueSpec;
 import java.util.List;
 
 /**
- * How a load balancer treats the requests of an application.
+ * The settings that control how a load balancer handles an application's requests.
  *
  * @param balance how endpoints are chosen
- * @param health how to notice endpoints that do not work
- * @param queue how many requests an endpoint gets, and which wait
- * @param filters applied to every request, in this order
- * @param rollout how new versions get requests
+ * @param health how failing endpoints are detected
+ * @param queue the request limit per endpoint and the queueing of excess requests
+ * @param filters the filters applied to every request, in order
+ * @param rollout how traffic moves to new versions
  */
 public record ApplicationSettings(
         BalancePolicy balance, HealthSpec health, QueueSpec queue, List<FilterSpec> filters, RolloutSettings rollout) {
@@ -27,31 +27,36 @@ public record ApplicationSettings(
         filters = List.copyOf(filters);
     }
 
-    /** Whether a load balancer announces this key to its parents. */
+    /** Returns whether a load balancer announces this key to its parents. */
     public static boolean isForParents(String key) {
         return !SettingsSchema.names(Setting.Trait.NOT_FOR_PARENTS).contains(key);
     }
 
-    /** Whether a key protects the application. */
+    /** Returns whether the setting with this key protects the application. */
     public static boolean protects(String key) {
         return SettingsSchema.names(Setting.Trait.PROTECTIVE).contains(key);
     }
 
-    /** Whether both have the same filters in the same order, apart from those for logging, tracing, compression and error pages. */
+    /**
+     * Returns whether both settings have the same filters in the same order, ignoring logging, tracing, compression and
+     * error pages.
+     */
     public boolean hasFiltersOf(ApplicationSettings other) {
         return filters.equals(other.filters) || decidingFilters().equals(other.decidingFilters());
     }
 
     /**
-     * Returns whether this filter causes the routes of its application to stay closed after the application has gone.
-     * That is true of every protecting filter except the body size limit, which only expresses what this particular
+     * Returns whether this filter causes an application's routes to stay blocked after the application disappears.
+     * Blocking keeps the requests from reaching another, unprotected application.
+     *
+     * <p>All protective filters have this effect except the body size limit, which only describes what one particular
      * application can handle.
      */
     public static boolean outlastsItsApplication(FilterSpec filter) {
         return filter.protects() && !(filter.unconditional() instanceof BodyLimitFilter);
     }
 
-    /** The filters that can affect which requests reach the application, and in what form. */
+    /** Returns the filters that can reject or modify requests before they reach the application. */
     private List<FilterSpec> decidingFilters() {
         return filters.stream()
                 .filter(filter -> !(filter instanceof LogFilter
@@ -61,7 +66,7 @@ public record ApplicationSettings(
                 .toList();
     }
 
-    /** The keys whose values differ from those of other settings. */
+    /** Returns the keys whose values differ between these settings and {@code other}. */
     public List<String> differences(ApplicationSettings other) {
         if (equals(other)) {
             return List.of();

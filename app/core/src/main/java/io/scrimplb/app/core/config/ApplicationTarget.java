@@ -7,14 +7,17 @@ import io.scrimplb.membership.NamedEndpoint;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Where an application listens, written as in {@code --app}: a port, {@code HOST:PORT}, {@code unix:PATH} or a directory. */
+/**
+ * Parses and formats application targets in the syntax of {@code --app}: a port, {@code HOST:PORT}, {@code unix:PATH}
+ * or a directory.
+ */
 public final class ApplicationTarget {
     private ApplicationTarget() {}
 
     /**
-     * Checks a target, and writes it as {@link #of} would. A relative directory becomes absolute.
+     * Validates a target and normalizes it to the format of {@link #of}. A relative directory is made absolute.
      *
-     * @throws IllegalArgumentException if it is invalid; the message is one line
+     * @throws IllegalArgumentException with a one-line message if the target is invalid
      */
     public static String parse(String text) {
         try {
@@ -33,17 +36,17 @@ public final class ApplicationTarget {
         }
     }
 
-    /** Whether it is a directory or a socket. */
+    /** Returns whether the target is a directory or a Unix socket. */
     public static boolean isOnDisk(String target) {
         return target.startsWith("/") || target.startsWith(LocalTargetSchema.UNIX);
     }
 
-    /** The path of a directory or a socket. */
+    /** Returns the path if the target is a directory or a Unix socket. */
     public static Optional<Path> path(String target) {
         return isOnDisk(target) ? Optional.of(Path.of(target.substring(target.indexOf('/')))) : Optional.empty();
     }
 
-    /** The target of an endpoint; the name of a container. */
+    /** Returns the target of an endpoint. For a container, this is the container's name. */
     public static String of(ApplicationDefinition endpoint) {
         return endpoint.local()
                 .map(LocalTarget::label)
@@ -51,9 +54,10 @@ public final class ApplicationTarget {
     }
 
     /**
-     * The same application at another target. A directory keeps the settings of the one before.
+     * Returns a copy of the application with a different target. A new directory inherits the settings of the previous
+     * directory.
      *
-     * @throws IllegalArgumentException if the target is invalid, or does not fit the application
+     * @throws IllegalArgumentException if the target is invalid or unsuitable for the application
      */
     public static ApplicationDefinition move(ApplicationDefinition application, String text) {
         String target = parse(text);
@@ -68,7 +72,8 @@ public final class ApplicationTarget {
                         + " does not serve files, so it cannot be deployed to a directory; set 'files' in its"
                         + " definition");
             }
-            // Whoever may write the definition chooses the address of php-fpm, so that must not get more rights.
+            // Add only the new directory to the allowed paths instead of lifting the restriction. It must still apply
+            // to the php-fpm socket path, which comes from the less trusted application file.
             AllowedDirs allowed = before.allowed().with(Path.of(target));
             return application.at(new LocalTarget.Directory(
                     Path.of(target), before.index(), before.fallback(), before.listing(), before.php(), allowed));

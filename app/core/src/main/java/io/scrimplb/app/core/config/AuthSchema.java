@@ -19,15 +19,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** The keys of the filter {@code auth}. */
+/** Defines the configuration keys of the {@code auth} filter. */
 public final class AuthSchema {
 
-    /** One check at this cost takes about a second. Caddy makes such hashes. */
+    /** Maximum bcrypt cost. Caddy creates hashes with this cost, and verifying one takes about a second. */
     private static final int MAX_COST = 14;
 
     private static final int MIN_COST = 4;
 
-    /** Each takes up to 11 characters of the URL that leads to the provider. */
+    /** Maximum number of groups. Each group adds up to 11 characters to the URL of the redirect to the provider. */
     private static final int MAX_GROUPS = 64;
 
     private static final ScalarType<String> USER = new ScalarType<>("user name", text -> {
@@ -37,7 +37,7 @@ public final class AuthSchema {
         throw new BadValueException("is not a user name; use up to 128 characters without a colon");
     });
 
-    /** No message shows the text, which may be a password. */
+    /** A bcrypt hash. Error messages never quote the value, because it might be a plain password. */
     public static final ScalarType<String> HASH = new ScalarType<>("bcrypt hash", text -> {
         if (!text.matches("\\$2[aby]\\$[0-9]{2}\\$[./A-Za-z0-9]{53}")) {
             throw new BadValueException(
@@ -133,7 +133,10 @@ public final class AuthSchema {
                 : Optional.empty();
     }
 
-    /** With a certificate and a password or login, a client needs both. */
+    /**
+     * Returns the filters for an {@code auth} setting. If it combines a client certificate with a password or login,
+     * clients need both.
+     */
     static List<FilterSpec> filters(Values auth) {
         List<FilterSpec> filters = new ArrayList<>();
         auth.find(CLIENT_CA).map(ClientCertificateSpec::new).ifPresent(filters::add);

@@ -9,13 +9,13 @@ import java.util.Optional;
 /**
  * Settings for backends.
  *
- * @param applicationConfigDir directory with application files, watched for changes
- * @param allowedDirs where the directories and sockets of those applications have to be
- * @param allowedUnits the systemd services that those applications may name
- * @param drain time for requests in flight when the backend stops, and for {@code scrimp drain}
- * @param applications applications without a file of their own, one for each endpoint
- * @param configuredTunnel empty for the default; see {@link ScrimpConfig#tunnel}
- * @param sections the records that the {@link ConfigSection}s of the feature modules have made
+ * @param applicationConfigDir the directory of application files, which is watched for changes
+ * @param allowedDirs the directories within which application files may refer to directories and sockets
+ * @param allowedUnits the systemd services that application files may refer to
+ * @param drain how long to wait for in-flight requests on shutdown and in {@code scrimp drain}
+ * @param applications the applications defined outside application files, one entry per endpoint
+ * @param configuredTunnel the tunnel mode, or empty for the default; see {@link ScrimpConfig#tunnel}
+ * @param sections the records produced by the {@link ConfigSection}s of the feature modules
  */
 public record BackendConfig(
         Optional<Path> applicationConfigDir,
@@ -32,12 +32,12 @@ public record BackendConfig(
         sections = List.copyOf(sections);
     }
 
-    /** The settings of a feature module, by the type of their record. Empty if the section is optional and absent. */
+    /** Returns a feature module's settings by record type, or empty if the section is optional and absent. */
     public <T> Optional<T> section(Class<T> type) {
         return sections.stream().filter(type::isInstance).map(type::cast).findFirst();
     }
 
-    /** Empty without {@code application-config-dir}. */
+    /** Returns the application directory, or empty if {@code application-config-dir} is not set. */
     public Optional<ApplicationDirectory> applicationDirectory() {
         return applicationConfigDir.map(directory -> new ApplicationDirectory(directory, allowedDirs, allowedUnits));
     }

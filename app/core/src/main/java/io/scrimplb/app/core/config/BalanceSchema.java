@@ -22,12 +22,12 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The keys {@code balance} and {@code sticky}. */
+/** Defines the configuration keys {@code balance} and {@code sticky}. */
 final class BalanceSchema {
     private static final Pattern HASH_KEY =
             Pattern.compile("(client|path)|(header|cookie):([!#$%&'*+.^_`|~0-9A-Za-z-]{1,128})");
 
-    /** More than any machine has. */
+    /** An upper bound that exceeds the memory of any machine. */
     private static final long MAX_MEMORY_BYTES = 64L << 40;
 
     static final ScalarType<HashKey> HASH_KEY_TYPE =
@@ -83,7 +83,12 @@ final class BalanceSchema {
         return byName;
     }
 
-    /** @param values read with both keys; those that are missing have the built-in defaults */
+    /**
+     * Returns the configured balancing policy.
+     *
+     * @param values settings parsed with the keys {@code balance} and {@code sticky}; missing keys use the built-in
+     *     defaults
+     */
     static BalancePolicy policy(Values values) {
         BalancePolicy chosen = values.find(BALANCE).map(BalanceSchema::chosen).orElse(BalancePolicy.P2C);
         if (chosen instanceof BalancePolicy.Sticky sticky) {
@@ -106,7 +111,7 @@ final class BalanceSchema {
         return policy;
     }
 
-    /** The parameters that the chosen policy does not use. */
+    /** Returns the parameters that are set but not used by the chosen policy. */
     static List<Key<?>> unused(Mapping balance) {
         String policy = balance.find(POLICY, Scalar.class).map(Scalar::text).orElse("");
         List<Key<?>> unused = new ArrayList<>();

@@ -17,9 +17,9 @@ public final class CertificateFiles {
     private CertificateFiles() {}
 
     /**
-     * The result.
+     * The result of the check.
      *
-     * @param problems errors, with the place in the configuration that names the file
+     * @param problems the errors, each with the location in the configuration that refers to the file
      * @param warnings warnings about valid certificates
      */
     public record Check(List<ConfigProblem> problems, List<String> warnings) {
@@ -29,7 +29,7 @@ public final class CertificateFiles {
         }
     }
 
-    /** Reads all files as the load balancer does. */
+    /** Reads all certificate files the way the load balancer would, and reports any problems. */
     public static Check check(LoadedConfig loaded, Instant now) {
         ProblemList problems = new ProblemList();
         List<String> warnings = new ArrayList<>();

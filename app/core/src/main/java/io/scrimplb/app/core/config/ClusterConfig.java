@@ -8,20 +8,19 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /**
- * Membership in the cluster.
+ * The settings for cluster membership.
  *
- * @param bindAddress address that the cluster port binds to. Without a secret or a token, an empty value and a wildcard
- *     both mean the first private address of the machine, or loopback if there is none
- * @param configuredPort cluster port, 0 to 65535; 0 lets the system choose a free one; empty for the default of the
- *     role
- * @param name name of the cluster; members with another name are ignored
- * @param secret secret that members prove to know and that encrypts their messages
- * @param previousSecret the old secret, also accepted while the secret is changed; only set together with
- *     {@code secret}
- * @param joinToken token with which a backend joins without the secret
- * @param invitation with which a machine gets its credential at its first start
- * @param advertiseAddress address where other members reach this one and its applications, behind NAT or in a container
- * @param advertisePort cluster port where other members reach this one; 0 for the port that is bound
+ * @param bindAddress the address to bind the cluster port to. Without a secret or token, both an empty value and a
+ *     wildcard select the machine's first private address, or loopback if it has none
+ * @param configuredPort the cluster port, 0 to 65535, where 0 selects a free port; empty for the role's default
+ * @param name the cluster name; members with a different cluster name are ignored
+ * @param secret the shared secret that authenticates members and encrypts their messages
+ * @param previousSecret the old secret, which is also accepted during a rotation; set only together with {@code secret}
+ * @param joinToken the token with which a backend joins without the secret
+ * @param invitation the invitation that a machine redeems for a credential on its first start
+ * @param advertiseAddress the address at which other members reach this member and its applications, for use behind NAT
+ *     or in a container
+ * @param advertisePort the port at which other members reach this member, or 0 for the bound port
  */
 public record ClusterConfig(
         Optional<InetAddress> bindAddress,
@@ -38,7 +37,7 @@ public record ClusterConfig(
     /** Default for a backend. It differs so that both roles can run on one machine. */
     public static final int BACKEND_PORT = 10_000;
 
-    /** For log, status and console. */
+    /** The warning about a cluster without a secret, shown in the log, status and console. */
     public static final String OPEN_WARNING =
             "this cluster is open: anyone who can reach its cluster port can join and take over any"
                     + " domain; set the same cluster-secret on all members ('scrimp secret' prints one)";
@@ -47,17 +46,17 @@ public record ClusterConfig(
         return value.isPresent() ? "set" : "none";
     }
 
-    /** The cluster port for this role, 0 to 65535; 0 lets the system choose a free one. */
+    /** Returns the cluster port for the role, from 0 to 65535, where 0 selects a free port. */
     public int portFor(Role role) {
         return configuredPort.orElse(role == Role.BACKEND ? BACKEND_PORT : LOAD_BALANCER_PORT);
     }
 
-    /** Whether members must prove that they belong to the cluster. */
+    /** Returns whether members must authenticate to join the cluster. */
     public boolean secured() {
         return secret.isPresent() || joinToken.isPresent();
     }
 
-    /** The same with a credential that the machine has saved, in place of those that are configured. */
+    /** Returns a copy that uses the machine's saved credential instead of the configured credentials. */
     public ClusterConfig with(String clusterName, Optional<ClusterSecret> savedSecret, Optional<JoinToken> savedToken) {
         return new ClusterConfig(
                 bindAddress,
@@ -71,7 +70,7 @@ public record ClusterConfig(
                 advertisePort);
     }
 
-    /** Whether this member was let in as a backend, without the secret. */
+    /** Returns whether this member joins as a backend with a token instead of the secret. */
     public boolean invited() {
         return joinToken().isPresent();
     }

@@ -59,7 +59,10 @@ final class ConditionSchema {
     private static final Key<List<List<AddressRange>>> CLIENTS =
             list("clients", ProxyNetworks.TYPE, "Networks and addresses of clients.");
 
-    /** A value may be a key that opens a path without {@code auth}, so viewers do not see it. */
+    /**
+     * The headers that a condition matches. Their values are hidden from read-only users, because they may be secrets,
+     * such as an API key that lets a request skip {@code auth}.
+     */
     private static final Key<Map<String, List<String>>> HEADERS = Key.of(
                     "headers",
                     new MapType<>("names and values", HEADER_NAME, new ListType<>("values", HEADER_VALUE)),
@@ -91,7 +94,10 @@ final class ConditionSchema {
         return WHEN.matches(key) || UNLESS.matches(key);
     }
 
-    /** An empty part would fit everything or nothing, and a template may have left it so. */
+    /**
+     * Rejects a condition that is empty or has an empty part. Such a condition would match everything or nothing, and
+     * may be left over from a template.
+     */
     private static Optional<String> fault(Values condition) {
         if (PARTS.stream().noneMatch(condition::has)) {
             return Optional.of("is empty; add one of "
@@ -109,7 +115,7 @@ final class ConditionSchema {
                 : ((List<?>) value).isEmpty();
     }
 
-    /** The {@code when} of an entry of filters. */
+    /** Returns the {@code when} condition of a filter entry. */
     static Condition when(Values entry) {
         return entry.find(WHEN).map(ConditionSchema::condition).orElse(Condition.ALWAYS);
     }
@@ -123,9 +129,9 @@ final class ConditionSchema {
     }
 
     /**
-     * The keys of an entry's conditions that a connection without requests can never fit.
+     * Checks the conditions of a filter entry, and returns the keys that can never match a non-HTTP connection.
      *
-     * @param named whether its client names a host, as with TLS
+     * @param named whether the client sends a host name, as it does with TLS
      */
     static List<Key<?>> beyondConnections(Values entry, boolean named) {
         List<Values> conditions = new ArrayList<>(entry.find(UNLESS).orElse(List.of()));

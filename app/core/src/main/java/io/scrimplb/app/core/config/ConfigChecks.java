@@ -24,9 +24,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Checks that values fit each other and the role of the process. Ignores values that are missing. */
+/**
+ * Checks that configuration values are consistent with each other and with the role of the process. Missing values are
+ * ignored.
+ */
 public final class ConfigChecks {
-    /** Entries in one list of filters. */
+    /** Maximum number of entries in a filter list. */
     private static final int MAX_FILTERS = 32;
 
     private static final String NOT_FOR_UDP = "does not work with protocol udp; remove it";
@@ -37,7 +40,11 @@ public final class ConfigChecks {
         this.problems = problems;
     }
 
-    /** @param role the role in which the process starts; empty if it starts none */
+    /**
+     * Checks the whole configuration.
+     *
+     * @param role the role being started, or empty if the command starts none
+     */
     void check(Values root, Optional<Role> role, ConfigSchema schema) {
         role.ifPresent(wanted -> checkRole(root, wanted));
         checkProvider(root, ScrimpSchema.PROVIDER, ScrimpSchema.PROVIDER_CONFIG);
@@ -57,7 +64,7 @@ public final class ConfigChecks {
                 .ifPresent(this::checkApplications);
     }
 
-    /** Checks a list of applications. Those with the same name must be endpoints of one application. */
+    /** Checks a list of applications. Entries with the same name must be endpoints of one application. */
     void checkApplications(List<Values> applications) {
         checkApplications(applications, ApplicationSchema.APPLICATION_PORT);
         if (applications.size() > 1 && problems.isEmpty()) {
@@ -68,12 +75,17 @@ public final class ConfigChecks {
         }
     }
 
-    /** @param target the key that says where these applications listen */
+    /**
+     * Checks each application in a list.
+     *
+     * @param target the key that specifies where these applications listen
+     */
     private void checkApplications(List<Values> applications, Key<?> target) {
         boolean announced = target.equals(ApplicationSchema.APPLICATION_PORT);
         Map<String, ValueOrigin> seen = new HashMap<>();
         for (Values application : applications) {
-            // Invalid filters may have been meant to respond.
+            // Require a target, unless a "respond" filter answers all requests. Skip the check if the filters could not
+            // be parsed, because they may include such a filter.
             if (!application.has(target)
                     && !LocalTargetSchema.isLocal(application)
                     && application.find(SettingsSchema.OWN_FILTERS).isPresent()
@@ -171,7 +183,10 @@ public final class ConfigChecks {
                 .ifPresent(own -> problems.add(own, TimeoutSchema.OWN_FIRST_BYTE, NOT_FOR_UDP));
     }
 
-    /** Load balancers refuse an announcement with longer settings. Those of static-backends are not announced. */
+    /**
+     * Checks that the settings fit in an announcement, which load balancers would otherwise reject. Static backends are
+     * exempt because they are not announced.
+     */
     private void checkSize(Values application) {
         String settings = JsonText.of(ApplicationSchema.ownSettings(application));
         int length = settings.length() - SettingsSize.pageChars(settings);
@@ -186,9 +201,9 @@ public final class ConfigChecks {
     }
 
     /**
-     * Checks the settings of one application or of all.
+     * Checks the settings of one application, or the defaults for all applications.
      *
-     * @param filters key of its list of filters
+     * @param filters the key of the filter list
      */
     void checkSettings(Values values, Key<List<Values>> filters) {
         values.find(RolloutSchema.ROLLOUT)
@@ -205,7 +220,11 @@ public final class ConfigChecks {
         checkFilters(values, filters);
     }
 
-    /** @param key of a list of filters whose values are valid by themselves */
+    /**
+     * Checks a filter list whose individual values are already valid.
+     *
+     * @param key the key of the filter list
+     */
     private void checkFilters(Values values, Key<List<Values>> key) {
         if (!problems.isEmpty() || values.need(key).isEmpty()) {
             return;
@@ -285,7 +304,8 @@ public final class ConfigChecks {
     }
 
     private void checkAdmin(Values root, Optional<Role> role) {
-        // Otherwise everybody with this token could do everything here, whatever its role is.
+        // Reject an API token as the admin-token. Everyone who has that API token would get full access, whatever role
+        // it was issued for.
         if (role.isPresent()
                 && root.is(ScrimpSchema.ADMIN_TOKEN, token -> token.startsWith(ClusterSecret.API_TOKEN_PREFIX))) {
             problems.add(
@@ -307,7 +327,8 @@ public final class ConfigChecks {
     }
 
     /**
-     * Reports a public address for a cluster port that has no secret, because everybody who can reach the port could join.
+     * Reports a problem if the cluster port is bound to a public address and the cluster has no secret. Anyone who can
+     * reach the port could then join.
      *
      * @param secured whether a cluster secret or a join token is configured
      */

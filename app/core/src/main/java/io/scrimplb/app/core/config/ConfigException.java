@@ -15,7 +15,7 @@ public final class ConfigException extends Exception {
         this.problems = List.copyOf(problems);
     }
 
-    /** Never empty. */
+    /** Returns the problems. The list is never empty. */
     public List<ConfigProblem> problems() {
         return problems;
     }

@@ -27,17 +27,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Loads the configuration from flags, environment variables, a file and defaults. Earlier ones override later ones.
+ * Loads the configuration from flags, environment variables, a file and defaults, in that order of precedence.
  * Thread-safe.
  */
 public final class ConfigLoader {
-    /** The first of these files that exists is read if no file is named. */
+    /** The files to try, in order, if no configuration file is specified. */
     public static final List<Path> SEARCH_PATH = Stream.of("", "/etc/scrimplb")
             .flatMap(directory ->
                     Stream.of("scrimp.json", "scrimp.yaml", "scrimp.yml").map(name -> Path.of(directory, name)))
             .toList();
 
-    /** Environment variable with the name of the file. */
+    /** The environment variable that specifies the configuration file. */
     private static final String FILE_VARIABLE = "SCRIMP_CONFIG";
 
     /** The keys for {@link #loadToLocate}. */
@@ -54,8 +54,10 @@ public final class ConfigLoader {
     private final List<Path> searchPath;
 
     /**
+     * Creates a loader.
+     *
      * @param environment all environment variables
-     * @param searchPath files to look for if none is named
+     * @param searchPath the files to try if no file is specified
      */
     public ConfigLoader(ConfigSchema schema, Map<String, String> environment, List<Path> searchPath) {
         this.schema = schema;
@@ -88,8 +90,11 @@ public final class ConfigLoader {
     }
 
     /**
-     * Applies {@code only-containers}. The keys are removed before they are checked, because they may name files that only the load
-     * balancer can read.
+     * If a backend has {@code only-containers} set, removes {@code application-config-dir} and all configured
+     * applications except those from flags. The load balancer on the same machine serves the removed ones.
+     *
+     * <p>Call this before validation, because the removed settings may refer to files that only the load balancer can
+     * read.
      */
     private static Mapping withoutSourcesOfLoadBalancer(Mapping tree) {
         Mapping backend = tree.find(ScrimpSchema.BACKEND_CONFIG, Mapping.class).orElse(null);
@@ -123,10 +128,10 @@ public final class ConfigLoader {
     }
 
     /**
-     * Loads only the keys by which a command finds a running process. The others may have a mistake meanwhile, or need the flags and
-     * variables that only the process has.
+     * Loads only the keys that a command needs to locate a running process. The other keys may have become invalid
+     * since the process started, or may depend on its flags and environment.
      *
-     * @param failure of {@link #load}; thrown again if it concerns one of these keys, or the whole file
+     * @param failure the exception from {@link #load}; rethrown if it concerns one of the needed keys or the whole file
      */
     public LoadedConfig loadToLocate(LoadRequest request, ConfigException failure) throws ConfigException {
         if (failure.problems().stream().anyMatch(problem -> problem.path().isEmpty() || locates(problem.path()))) {
@@ -190,7 +195,10 @@ public final class ConfigLoader {
                 () -> load(request));
     }
 
-    /** The other files of the search path in the directory of the one that was found. Their author expects them to apply. */
+    /**
+     * Reports ignored configuration files in the loaded file's directory, such as a {@code scrimp.yaml} beside {@code
+     * scrimp.json}. Whoever wrote such a file probably expects it to apply.
+     */
     private Stream<ConfigProblem> unread(LoadRequest request, Optional<Path> file) {
         if (file.isEmpty()
                 || request.file().isPresent()
@@ -209,7 +217,7 @@ public final class ConfigLoader {
                                 + " takes precedence; put all settings into one of them, and delete the other"));
     }
 
-    /** The file that {@link #load} would read. Empty if none is named and none is found. */
+    /** Returns the file that {@link #load} would read, or empty if no file is specified or found. */
     public Optional<Path> find(Optional<Path> named) {
         ProblemList ignored = new ProblemList();
         return file(new LoadRequest(named, Optional.empty(), Overrides.NONE), ignored);
@@ -254,7 +262,10 @@ public final class ConfigLoader {
         return Mapping.empty(root.get().origin());
     }
 
-    /** Stops if the file is unreadable, because further problems would only be about keys that it may contain. */
+    /**
+     * If the file was unreadable, throws an exception with the problems found so far. Continuing would only add
+     * misleading errors: keys would be reported as missing although the file may contain them.
+     */
     private static void failOn(ProblemList problems, boolean readable) throws ConfigException {
         if (!problems.isEmpty() && !readable) {
             throw new ConfigException(problems.list());

@@ -19,7 +19,11 @@ public final class ConfigSchema {
     private final ObjectType backend;
     private final ObjectType root;
 
-    /** @param sections in the order in which {@code config show} and the reference page list them */
+    /**
+     * Creates the schema.
+     *
+     * @param sections the sections, in the order in which {@code config show} and the reference page list them
+     */
     public ConfigSchema(List<ConfigSection> sections) {
         this.sections = List.copyOf(sections);
         this.loadBalancer = LoadBalancerSchema.with(sections);
@@ -41,7 +45,7 @@ public final class ConfigSchema {
                 .toList();
     }
 
-    /** The sections at a place that are present in a configuration, with their values. */
+    /** Returns the sections at the given place that are present in the configuration, with their values. */
     Map<ConfigSection, Values> presentSections(Place place, Values root) {
         Optional<Values> parent =
                 root.find(place == Place.BACKEND ? ScrimpSchema.BACKEND_CONFIG : ScrimpSchema.LOAD_BALANCER_CONFIG);
@@ -68,12 +72,20 @@ public final class ConfigSchema {
         return records;
     }
 
-    /** The type of the whole file. To read a file, use {@link ScrimpSchema#ROOT} with {@link #typeOf}, because values are found by their keys. */
+    /**
+     * Returns the type that describes the whole configuration file, including the sections of the feature modules.
+     *
+     * <p>To parse a file, use {@link ScrimpSchema#ROOT} and {@link #typeOf} instead. This type contains copies of some
+     * {@code Key} objects, so looking up a parsed value by the original constant would fail.
+     */
     ObjectType root() {
         return root;
     }
 
-    /** The type with which to read a key. The type of {@code provider-config} depends on the provider beside it. */
+    /**
+     * Returns the type with which to parse a key. The type of {@code provider-config} depends on the sibling {@code
+     * provider} key.
+     */
     ValueType<?> typeOf(Key<?> key, Values siblings) {
         if (key.type() == ProviderSchema.ANY) {
             return siblings.findWritten(ProviderSchema.PROVIDER_TYPE)
@@ -86,7 +98,7 @@ public final class ConfigSchema {
         return key == ScrimpSchema.LOAD_BALANCER_CONFIG ? loadBalancer : key.type();
     }
 
-    /** Whether the key with this full name is a secret, so that no message may show its value. */
+    /** Returns whether the key with the given full name holds a secret, whose value must not appear in messages. */
     public boolean isSecret(String path) {
         return isSecret(root, "", path.replaceAll("\\[[0-9]+]", ""));
     }

@@ -16,8 +16,8 @@ import java.util.Optional;
  */
 public interface ConfigSection {
     /**
-     * Where a section is listed among the common keys. Sections at the same place are listed and checked in the order of their modules.
-     * Warnings are reported in the order of these constants.
+     * The position of a section among the common configuration keys. Sections with the same position are listed and
+     * checked in module order. Warnings are reported in the order of these constants.
      */
     enum Place {
         /** A section that is listed at the end of {@code load-balancer-config}. */
@@ -46,8 +46,8 @@ public interface ConfigSection {
     }
 
     /**
-     * The key of the section. Its type is usually an object, and the other methods receive the values of that object. If its type is a list,
-     * they receive the values of the enclosing object instead.
+     * Returns the section's configuration key. If the section is an object, as most are, the other methods receive that
+     * object's values. If the section is a list, they receive the enclosing object's values.
      */
     Key<?> key();
 
@@ -65,15 +65,21 @@ public interface ConfigSection {
     /** Reports values that are valid but probably unintended. Called only for a configuration without problems. */
     default void warn(Values section, ConfigWarnings warnings) {}
 
-    /** Converts a section without problems to its record, usually with {@link Values#to}. Not called for an optional section that is absent. */
+    /**
+     * Converts a valid section to its record, usually with {@link Values#to}. Not called if the section is optional and
+     * absent.
+     */
     Record toConfig(Values section, Values root);
 
-    /** The values that command-line flags set in this section. They override the file and the environment. */
+    /** Returns the values that command-line flags set in this section. They override the file and the environment. */
     default Optional<ConfigNode.Mapping> fromFlags(Overrides flags) {
         return Optional.empty();
     }
 
-    /** Whether a reload applies changes to this section of a load balancer. If not, it reports that they need a restart. */
+    /**
+     * Returns whether a load balancer applies changes to this section on reload. Otherwise the reload reports that a
+     * restart is needed.
+     */
     default boolean isReloadable() {
         return false;
     }

@@ -30,7 +30,7 @@ public final class ConfigWarnings {
 
     private ConfigWarnings() {}
 
-    /** One line for each warning about a configuration without problems. */
+    /** Returns the one-line warnings for a valid configuration. */
     static List<String> of(Values root, ConfigSchema schema, List<LoginConfig> logins) {
         ConfigWarnings found = new ConfigWarnings();
         root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, "join-token"));
@@ -59,7 +59,7 @@ public final class ConfigWarnings {
         return found.warnings;
     }
 
-    /** The same for an application in its own file. */
+    /** Returns the one-line warnings for an application defined in its own file. */
     static List<String> ofApplication(Values application) {
         ConfigWarnings found = new ConfigWarnings();
         found.checkApplication(application);
@@ -67,9 +67,11 @@ public final class ConfigWarnings {
     }
 
     /**
-     * Returns a warning for each {@code auth} filter of these applications that cannot use its login. This is for
-     * checking a configuration in advance; a running load balancer reports such problems itself. Logins are defined
-     * only on load balancers, so for any other configuration the warning states which login is required.
+     * Returns a warning for each {@code auth} filter that refers to a missing or unsuitable login definition. Used to
+     * check a configuration before running it.
+     *
+     * <p>Logins are defined only on load balancers. For a backend's configuration, the warning therefore just names the
+     * login that the load balancers must define.
      */
     public static List<String> ofLogins(ScrimpConfig config, List<ApplicationDefinition> applications) {
         List<LoginConfig> logins = config.loadBalancer().logins();
@@ -105,7 +107,11 @@ public final class ConfigWarnings {
         warnings.add(warning);
     }
 
-    /** Warns if a join token has expired. {@code key} is the full name of its key. */
+    /**
+     * Warns if a join token has expired.
+     *
+     * @param key the full name of the configuration key that holds the token
+     */
     public void checkToken(JoinToken token, String key) {
         Optional<Instant> end = token.grant().joinsUntil();
         if (end.isPresent() && !token.grant().mayJoin(Instant.now())) {
@@ -131,7 +137,11 @@ public final class ConfigWarnings {
         }
     }
 
-    /** These are only warnings, because refusing the file in a reload would leave the application without its new protection. */
+    /**
+     * Warns about {@code auth} filters that cannot use the login they refer to. This is deliberately not an error. An
+     * error would make a reload keep the old configuration, in which the application may have no {@code auth} filter at
+     * all.
+     */
     private void checkLogins(List<LoginConfig> logins, Values owner, Key<List<Values>> filters, List<String> hosts) {
         for (Values entry : owner.need(filters)) {
             if (entry.has(AuthSchema.AUTH)) {
@@ -160,7 +170,11 @@ public final class ConfigWarnings {
         }
     }
 
-    /** Warns if the networks of trusted proxies include public addresses. {@code key} is the full name of their key. */
+    /**
+     * Warns if the networks of trusted proxies include public addresses.
+     *
+     * @param key the full name of the configuration key that lists the networks
+     */
     public void checkProxies(String key, List<AddressRange> networks) {
         for (AddressRange network : networks) {
             int shortest = network.network() instanceof Inet4Address ? SHORTEST_IPV4_PREFIX : SHORTEST_IPV6_PREFIX;

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
-/** Reloads the configuration, and lists what keeps its file from being in force. Thread-safe. */
+/**
+ * Reloads the configuration and reports the problems that prevent the configuration file from taking effect.
+ * Thread-safe.
+ */
 public final class ConfigurationWatch {
 
     private static final int MAX_ERRORS = 3;
@@ -32,11 +35,15 @@ public final class ConfigurationWatch {
     private long seen;
     private long read;
 
-    /** @param started the configuration with which the process has started */
+    /**
+     * Creates the watch.
+     *
+     * @param started the configuration with which the process started
+     */
     public ConfigurationWatch(LoadedConfig started, Role role) {
         this.started = started;
         this.role = role;
-        // A pipe can be read only once.
+        // Watch only a regular file. The configuration may also come from a pipe, which cannot be read again.
         this.file = started.file().map(Path::toFile).filter(File::isFile);
         this.read = stamp();
         this.skipped = started.skipped();
@@ -47,7 +54,7 @@ public final class ConfigurationWatch {
         return file.map(one -> 31 * one.lastModified() + one.length()).orElse(0L);
     }
 
-    /** As {@link Reload#run}. */
+    /** Reloads the configuration with {@link Reload#run} and updates the reported problems. */
     public Reload reload(Consumer<LoadedConfig> apply) {
         loading.lock();
         try {
@@ -63,7 +70,10 @@ public final class ConfigurationWatch {
         }
     }
 
-    /** Notices a mistake that nobody has tried to load yet. Reads a changed file when it is the same at two calls, and applies nothing. */
+    /**
+     * Detects errors in a file that was edited but not yet reloaded. A modified file is validated once it is unchanged
+     * between two calls. Nothing is applied.
+     */
     public void check() {
         if (file.isEmpty() || !loading.tryLock()) {
             return;

@@ -17,8 +17,8 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Set;
 
 /**
- * Opens a file only if it is inside a directory. People who may write to the directory may not be allowed to read all
- * files that this process can read, and error messages quote the content of a file.
+ * Opens a file only if it is inside a given directory. Without this check, a user who can write to the directory could
+ * add a link to a file that only this process may read, and then see the file's content quoted in error messages.
  *
  * <p>Symbolic links within the directory are followed, because Kubernetes mounts config maps that way. Hard links need
  * no check: Linux lets users create them only for files that they can read and write themselves
@@ -29,7 +29,7 @@ public final class ContainedFile {
 
     private ContainedFile() {}
 
-    /** A file is refused. The message is that of a {@link ConfigProblem}. */
+    /** Thrown if a file is rejected. The message is suitable for a {@link ConfigProblem}. */
     static final class RefusedException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -38,7 +38,11 @@ public final class ContainedFile {
         }
     }
 
-    /** Reads at most {@code maxBytes} + 1 bytes, in case the file has grown since its size was checked. */
+    /**
+     * Reads a file inside the directory into memory and returns a stream over its content. A file larger than {@code
+     * maxBytes} is refused. The file could grow after that check, so reading also stops after {@code maxBytes} + 1
+     * bytes.
+     */
     public static InputStream open(Path directory, Path file, int maxBytes) throws IOException {
         return open(directory, file, maxBytes, TimeLimitedReader.FILES);
     }
@@ -84,7 +88,7 @@ public final class ContainedFile {
     /**
      * Opens a regular file. See {@link #openDirectory}.
      *
-     * @param file below {@code root}, without links
+     * @param file a path under {@code root} that contains no symbolic links
      */
     public static FileChannel openFile(Path root, Path file) throws IOException {
         Path parent = file.getParent();
@@ -92,7 +96,7 @@ public final class ContainedFile {
             throw new RefusedException(NOT_REGULAR);
         }
         try (DirectoryStream<Path> directory = openDirectory(root, parent)) {
-            // Opening a named pipe would block.
+            // Check the file type before opening, because opening a named pipe would block.
             if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                     .isRegularFile()) {
                 throw new RefusedException(NOT_REGULAR);
@@ -105,9 +109,10 @@ public final class ContainedFile {
     }
 
     /**
-     * Opens each folder relative to the last one, and follows no link. So nobody can insert a link after the path was checked.
+     * Opens a directory one path component at a time without following links, so that a link inserted after the path
+     * was checked cannot be exploited.
      *
-     * @param directory {@code root} or below it, without links
+     * @param directory {@code root} or a path under it that contains no symbolic links
      */
     public static DirectoryStream<Path> openDirectory(Path root, Path directory) throws IOException {
         DirectoryStream<Path> open = Files.newDirectoryStream(root);

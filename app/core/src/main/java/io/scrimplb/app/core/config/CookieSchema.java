@@ -11,9 +11,9 @@ import io.scrimplb.proxy.spec.CookieSpec;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The key {@code sticky-cookie}. */
+/** Defines the configuration key {@code sticky-cookie}. */
 final class CookieSchema {
-    /** Browsers keep no cookie longer. */
+    /** The maximum cookie lifetime that browsers allow. */
     private static final Duration LONGEST = Duration.ofDays(400);
 
     private static final Key<String> NAME = Key.of(
@@ -68,7 +68,7 @@ final class CookieSchema {
         });
     }
 
-    /** Browsers discard such cookies (RFC 6265bis, 5.7). */
+    /** Reports attribute combinations that make browsers discard the cookie (RFC 6265bis, 5.7). */
     private static Optional<String> contradiction(Values cookie) {
         boolean hostOnly =
                 cookie.find(NAME).filter(name -> name.matches("(?i)__Host-.*")).isPresent();

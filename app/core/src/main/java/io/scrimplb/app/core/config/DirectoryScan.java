@@ -20,19 +20,20 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Scans an application directory repeatedly and reads only files that have changed.
+ * Scans an application directory repeatedly and reads only files that have changed. Not thread-safe.
  *
- * <p>A mistake must not take an application offline. If a file becomes invalid, its last valid applications stay. Its
- * errors are reported only after it has not changed for {@link #SETTLE}, because it may be half written. If the
- * directory is missing, or an empty one has taken its place, as after an unmount, the last applications stay too. They
- * are removed only when their files are deleted. Not thread-safe.
+ * <p>If a file becomes invalid, its last valid applications stay online. The file may just be half written, so its
+ * errors are reported only after it has been unchanged for {@link #SETTLE}.
+ *
+ * <p>The applications also stay online if the whole directory disappears or is replaced by an empty one, as after an
+ * unmount. Deleting an application's file does remove it.
  */
 final class DirectoryScan {
-    /** An invalid file that has not changed for this long is not being written any more. */
+    /** An invalid file that is unchanged for this long is assumed to be completely written. */
     static final Duration SETTLE = Duration.ofMillis(500);
     /**
-     * Precision of file times. A file that changed more recently may change again without a new time, so it is read
-     * again.
+     * The granularity of file timestamps. A file modified within this time is always reread, because it could change
+     * again without getting a new timestamp.
      */
     static final Duration TIME_PRECISION = Duration.ofSeconds(2);
 
@@ -42,7 +43,10 @@ final class DirectoryScan {
      */
     static final Duration MISSING_GRACE = Duration.ofSeconds(5);
 
-    /** Limit for the last valid texts of all broken files. The directory's own limit counts only what is in the files now. */
+    /**
+     * Maximum total size of the last valid texts kept for broken files. The directory's size limit covers only the
+     * current file contents.
+     */
     static final int MAX_OUTDATED_CHARS = ApplicationDirectory.MAX_BYTES;
 
     private final ApplicationDirectory directory;
@@ -54,28 +58,35 @@ final class DirectoryScan {
     private String identity = "";
     private Optional<Instant> missingSince = Optional.empty();
 
-    /** @param beforeRestart the {@link #validTexts} of the process before this one */
+    /**
+     * Creates a scanner.
+     *
+     * @param beforeRestart the {@link #validTexts} saved by the previous process
+     */
     DirectoryScan(ApplicationDirectory directory, Clock clock, Map<String, String> beforeRestart) {
         this.beforeRestart = beforeRestart;
         this.directory = directory;
         this.clock = clock;
     }
 
-    /** Shows whether a file has changed, without reading it. */
+    /** File metadata used to detect a change without reading the file. */
     private record Stamp(long size, Instant modified, String fileKey) {}
 
     /**
-     * A known file.
+     * The state of a previously scanned file.
      *
-     * @param stamps of the file and the files that it names
-     * @param latest its content as last read
-     * @param inForce the content that applies
-     * @param invalidSince when the current invalid content was first seen; empty if it is valid or settled
+     * @param stamps the stamps of the file and of the files it refers to
+     * @param latest the most recently read content
+     * @param inForce the content in effect
+     * @param invalidSince when the current invalid content was first seen; empty if the content is valid or has settled
      */
     private record KnownFile(
             List<Stamp> stamps, FileReading latest, FileReading inForce, Optional<Instant> invalidSince) {}
 
-    /** Scans the directory. The first scan reports errors at once, because no file is known to be changing. */
+    /**
+     * Scans the directory. An invalid file is normally reported only after it has stopped changing, in case it is half
+     * written. The first scan has nothing to compare with, so it reports errors immediately.
+     */
     Reading scan() {
         Instant now = clock.instant();
         Listing listing = directory.list();
@@ -87,7 +98,7 @@ final class DirectoryScan {
             return combined(brief ? List.of() : List.of(missing(listing)));
         }
         missingSince = Optional.empty();
-        // If the directory cannot be listed, all files stay.
+        // If the directory cannot be listed, keep all known files.
         Map<String, KnownFile> next = listing.complete() ? new TreeMap<>() : new TreeMap<>(known);
         listing.files()
                 .forEach((name, file) -> next.put(name, scanFile(file, Optional.ofNullable(known.get(name)), now)));
@@ -95,12 +106,17 @@ final class DirectoryScan {
         forgetTextsBeyondLimit();
         first = false;
         beforeRestart = Map.of();
-        // Kept if the directory cannot be listed: it may be a network share that leaves an empty directory behind.
+        // If listing fails, keep the directory's last known identity (such as its inode). Should a failing network
+        // share be unmounted next, the scan then sees that the directory was replaced, instead of concluding that all
+        // files were deleted.
         identity = listing.complete() ? listing.identity() : identity;
         return combined(listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()));
     }
 
-    /** Their applications stay, but not over a restart. */
+    /**
+     * Limits the memory used to remember the last valid text of files that are now invalid. If a file's text is
+     * discarded, its applications keep running but cannot be restored after a restart.
+     */
     private void forgetTextsBeyondLimit() {
         long chars = 0;
         for (Map.Entry<String, KnownFile> entry : known.entrySet()) {
@@ -121,7 +137,7 @@ final class DirectoryScan {
         return ApplicationDirectory.combine(inForce, listingProblems);
     }
 
-    /** Whether the directory is missing, or an empty one has taken its place. */
+    /** Returns whether the directory is missing or has been replaced by an empty directory. */
     private boolean isMissing(Listing listing) {
         return listing.complete()
                 && listing.files().isEmpty()
@@ -152,7 +168,7 @@ final class DirectoryScan {
         return new ConfigProblem(new ValueOrigin.InFile(directory.path().toString(), 0, 0), "", message);
     }
 
-    /** The last valid text of each file that has applications, by its path. */
+    /** Returns the last valid text of each file that defines applications, keyed by path. */
     Map<String, String> validTexts() {
         Map<String, String> texts = new TreeMap<>();
         known.values().stream()
@@ -163,7 +179,7 @@ final class DirectoryScan {
         return texts;
     }
 
-    /** Whether a file seems to be half written, so that the next scan should follow soon. */
+    /** Returns whether a file appears to be partly written, in which case the next scan should follow soon. */
     boolean isUnsettled() {
         return unsettled;
     }
@@ -174,7 +190,8 @@ final class DirectoryScan {
         boolean same = before.isPresent() && before.get().stamps().equals(stamps);
         boolean maybeChanged = stamps.stream()
                 .anyMatch(stamp -> Duration.between(stamp.modified(), now).abs().compareTo(TIME_PRECISION) < 0);
-        // An invalid file is always read again: the error may have been in a file that it names.
+        // Reread an invalid file even if it is unchanged. The error may lie in a file that it refers to, and that file
+        // may have been fixed.
         boolean good = before.isPresent() && before.get().latest().problems().isEmpty();
         FileReading latest = same && good && !maybeChanged ? before.get().latest() : directory.read(file);
         if (!latest.named().equals(named)) {
@@ -200,7 +217,10 @@ final class DirectoryScan {
         return settle(stamps, latest, earlier.inForce(), since, now);
     }
 
-    /** Reports an invalid file after it has not changed for {@link #SETTLE}. Its last valid content stays in force, unless it only lacks a page. */
+    /**
+     * Reports an invalid file once it has been unchanged for {@link #SETTLE}. Its last valid content stays in effect,
+     * unless the only problem is a missing error page.
+     */
     private KnownFile settle(List<Stamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
         if (!first && Duration.between(since, now).compareTo(SETTLE) < 0) {
             unsettled = true;

@@ -8,10 +8,10 @@ import java.nio.file.Path;
 public sealed interface DnsProvider {
 
     /**
-     * A name server that takes signed updates.
+     * A name server that accepts signed dynamic updates.
      *
-     * @param algorithm such as {@code hmac-sha256}
-     * @param secret in Base64; must not be logged
+     * @param algorithm the TSIG algorithm, such as {@code hmac-sha256}
+     * @param secret the Base64-encoded key; must not be logged
      */
     record Rfc2136(HostPort server, String keyName, String algorithm, String secret) implements DnsProvider {
         @Override
@@ -20,7 +20,11 @@ public sealed interface DnsProvider {
         }
     }
 
-    /** @param token must not be logged */
+    /**
+     * The Cloudflare API.
+     *
+     * @param token the API token; must not be logged
+     */
     record Cloudflare(URI url, String token) implements DnsProvider {
         @Override
         public String toString() {
@@ -28,7 +32,11 @@ public sealed interface DnsProvider {
         }
     }
 
-    /** @param token must not be logged */
+    /**
+     * The DigitalOcean API.
+     *
+     * @param token the API token; must not be logged
+     */
     record DigitalOcean(URI url, String token) implements DnsProvider {
         @Override
         public String toString() {
@@ -36,7 +44,11 @@ public sealed interface DnsProvider {
         }
     }
 
-    /** @param token must not be logged */
+    /**
+     * The Hetzner API.
+     *
+     * @param token the API token; must not be logged
+     */
     record Hetzner(URI url, String token) implements DnsProvider {
         @Override
         public String toString() {
@@ -44,6 +56,6 @@ public sealed interface DnsProvider {
         }
     }
 
-    /** A program of the operator. */
+    /** An external program supplied by the operator. */
     record Command(Path program) implements DnsProvider {}
 }

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 
 /** The keys that say how to reach a DNS provider. {@code dns.update} and {@code acme.dns} share them. */
 public final class DnsProviderSchema {
-    /** The messages of these two types do not quote the value. */
+    /** A Base64-encoded secret. As with {@code BEARER}, error messages never quote the value. */
     private static final ScalarType<String> BASE64 = new ScalarType<>("Base64", text -> {
         try {
             if (Base64.getDecoder().decode(text).length > 0) {
@@ -45,9 +45,9 @@ public final class DnsProviderSchema {
         CLOUDFLARE,
         DIGITALOCEAN,
         HETZNER,
-        /** Only for addresses. The program for challenges is {@code acme.dns-hook}. */
+        /** An external program, for address records only. ACME challenges use {@code acme.dns-hook} instead. */
         COMMAND,
-        /** Only for challenges: the name servers of this cluster. */
+        /** The cluster's own name servers, for ACME challenges only. */
         BUILT_IN
     }
 
@@ -83,7 +83,7 @@ public final class DnsProviderSchema {
 
     private DnsProviderSchema() {}
 
-    /** The key {@code provider}, with all providers but one. */
+    /** Returns a {@code provider} key that accepts every provider other than {@code except}. */
     public static Key<Provider> providerKey(Provider except, String doc) {
         Map<String, Provider> known = new LinkedHashMap<>();
         Stream.of(Provider.values())
@@ -92,7 +92,7 @@ public final class DnsProviderSchema {
         return Key.of("provider", ScalarTypes.choice("provider", known), doc).mandatory();
     }
 
-    /** An object with the shared keys and those of its user. */
+    /** Returns an object type with the shared provider keys and the given keys. */
     public static ObjectType object(Key<Provider> provider, Key<String> zone, Key<?> last) {
         return ObjectType.optional(provider, zone, SERVER, KEY_NAME, KEY_ALGORITHM, KEY_SECRET, TOKEN, URL, last);
     }
@@ -111,7 +111,7 @@ public final class DnsProviderSchema {
         });
     }
 
-    /** Empty for the name servers of this cluster. */
+    /** Returns the configured provider, or empty if the cluster's own name servers are used. */
     public static Optional<DnsProvider> target(Values values, Key<Provider> chosen) {
         return switch (values.need(chosen)) {
             case RFC2136 ->

@@ -26,7 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The keys of the documents of the shared configuration. Most are those of the configuration file. */
+/** Defines the keys of the shared configuration documents. Most keys are the same as in the configuration file. */
 final class DocumentSchema {
     static final String APPLICATIONS = "applications";
     static final String MEMBERS = "members";
@@ -36,18 +36,18 @@ final class DocumentSchema {
     private static final ScalarType<Instant> TIME = new ScalarType<>("time", text -> {
         try {
             OffsetDateTime time = OffsetDateTime.parse(text);
-            // RFC 3339 has years of four digits. Others would be too far away for some calculations.
+            // RFC 3339 allows only four-digit years. More distant dates would overflow some calculations.
             if (time.getYear() >= 0 && time.getYear() <= 9999) {
                 return time.toInstant();
             }
         } catch (DateTimeParseException bad) {
-            // The same message.
+            // Reported below.
         }
         throw new BadValueException("must be a timestamp with a time zone, such as 2030-01-31T18:00:00Z or"
                 + " 2030-01-31T19:00:00+01:00, not " + QuotedText.quote(text));
     });
 
-    /** In the form that the status shows, whatever the spelling. */
+    /** An endpoint address, normalized to the format shown in the status. */
     private static final ScalarType<String> ENDPOINT_ADDRESS = new ScalarType<>("address:port", text -> {
         var written = NetworkTypes.HOST_PORT.parse(text);
         InetAddress address = IpLiteral.parse(written.host())
@@ -119,7 +119,10 @@ final class DocumentSchema {
         return kinds;
     }
 
-    /** Documents do not name files: each load balancer has others, and operators may not be allowed to read them. */
+    /**
+     * Returns the type of a key in a document. Documents cannot refer to files, because files differ between load
+     * balancers and operators may not be allowed to read them.
+     */
     static ValueType<?> typeOf(Key<?> key, Values siblings) {
         return key.equals(ApplicationSchema.CA) ? PemTypes.INLINE_AUTHORITIES : key.type();
     }

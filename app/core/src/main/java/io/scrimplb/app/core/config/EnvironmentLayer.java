@@ -34,7 +34,7 @@ final class EnvironmentLayer {
     private static final String PREFIX = "SCRIMP_";
     private static final String FILE_SUFFIX = ValueOrigin.Environment.FILE_SUFFIX;
 
-    /** Variables that are not keys. */
+    /** Variables with the {@code SCRIMP_} prefix that do not correspond to configuration keys. */
     static final Set<String> OTHERS = Set.of("SCRIMP_CONFIG", "SCRIMP_DEBUG", "SCRIMP_SECRET");
 
     /** Variables that container platforms set for a service with the name 'scrimp'. */
@@ -43,7 +43,10 @@ final class EnvironmentLayer {
 
     private static final Pattern SERVICE_LINK_VALUE = Pattern.compile("(?:tcp|udp)://.*");
 
-    /** The start of a path. No secret starts like this. */
+    /**
+     * Matches text that starts like a file path. Secrets do not start this way, so such text is safe to show in an
+     * error message.
+     */
     private static final Pattern PLAIN_PATH = Pattern.compile("\\.{0,2}/");
 
     private final ConfigSchema schema;
@@ -65,7 +68,7 @@ final class EnvironmentLayer {
         }
     }
 
-    /** The name of the variable for a key. */
+    /** Returns the name of the environment variable for a key. */
     static String nameOf(List<String> path) {
         return PREFIX
                 + String.join("_", path).replace('-', '_').replace('.', '_').toUpperCase(Locale.ROOT);
@@ -89,7 +92,8 @@ final class EnvironmentLayer {
      */
     Mapping read(Set<String> referenced) {
         Mapping layer = Mapping.empty(ValueOrigin.DEFAULT);
-        // Sorted, so that the variable of a key overrides that of its object.
+        // Process the variables in name order. SCRIMP_A_B, which sets one key, then overrides SCRIMP_A, which sets the
+        // whole object.
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
             String name = variable.getKey();
             if (!name.startsWith(PREFIX) || variable.getValue().isEmpty() || isNoKey(name, variable.getValue())) {
@@ -146,7 +150,10 @@ final class EnvironmentLayer {
         }
     }
 
-    /** Hides a value that may be the secret itself instead of the name of its file. */
+    /**
+     * Formats the value of a {@code _FILE} variable for an error message. For a secret, a value that does not look like
+     * a path is omitted, because the user may have put the secret itself in the variable by mistake.
+     */
     private static String shown(String fileName, boolean secret) {
         return secret && !PLAIN_PATH.matcher(fileName).lookingAt() ? "" : " (" + QuotedText.line(fileName) + ")";
     }

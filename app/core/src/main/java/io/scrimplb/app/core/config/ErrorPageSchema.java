@@ -20,8 +20,9 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The key {@code error-pages}. Its values are the pages themselves, so no announcement and no request to the admin API can name a file.
- * In configuration files, {@link InlinedFiles} has replaced the names of files before.
+ * Defines the key {@code error-pages}. The key accepts only inline HTML, so that announcements and admin API requests
+ * cannot make this process read a file. Configuration files may still use file names, because {@link InlinedFiles}
+ * replaces each name with the file's content before validation.
  */
 final class ErrorPageSchema {
 
@@ -57,18 +58,18 @@ final class ErrorPageSchema {
 
     private ErrorPageSchema() {}
 
-    /** Whether a text is the status of an error, or a range of them. */
+    /** Returns whether the text is an HTTP error status or a range of error statuses. */
     static boolean isStatus(String text) {
         return STATUSES.matcher(text).matches()
                 && range(text).from() <= range(text).to();
     }
 
-    /** Whether a text is a page, and not the name of a file. */
+    /** Returns whether the text is inline HTML rather than a file name. */
     static boolean isPage(String text) {
         return text.stripLeading().startsWith("<");
     }
 
-    /** What is wrong with the size of the pages, as they are written for the key; empty if nothing is. */
+    /** Returns an error message if the pages exceed the total size limit. */
     static Optional<String> sizeFault(ConfigNode written) {
         long bytes = 0;
         if (written instanceof Mapping pages) {

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Warns about files with too wide permissions: secrets that every user of the machine can read, and configuration that
- * every user can change. Does nothing on file systems without POSIX permissions.
+ * Warns about world-readable secrets and world-writable configuration files. Does nothing on file systems without POSIX
+ * permissions.
  */
 final class FilePermissionChecks {
     /** Docker and Podman mount secrets here. */
@@ -39,11 +39,11 @@ final class FilePermissionChecks {
     }
 
     /**
-     * One line for each warning.
+     * Returns the one-line warnings.
      *
      * @param file the configuration file
-     * @param values all effective values, secrets masked
-     * @param substituted places in the file whose values come from the environment
+     * @param values all effective values, with secrets masked
+     * @param substituted the locations in the file whose values come from the environment
      */
     static List<String> warnings(
             Optional<Path> file,
@@ -52,7 +52,7 @@ final class FilePermissionChecks {
             Map<String, String> environment) {
         FilePermissionChecks exposure = new FilePermissionChecks(environment);
         file.ifPresent(configuration -> exposure.checkWritable(configuration, "the configuration file"));
-        // One line for each file is enough, however many passwords it has.
+        // Warn only once per file, however many secrets it contains.
         Set<Path> withSecrets = new HashSet<>();
         for (EffectiveValue value : values) {
             if (value.text().contains(QuotedText.MASK) && !substituted.contains(value.origin())) {
@@ -79,10 +79,11 @@ final class FilePermissionChecks {
         });
     }
 
-    /** The file that contains a secret. Empty if the secret comes from a variable or a flag. */
+    /** Returns the file that contains a secret, or empty if the secret comes from a variable or flag. */
     private Optional<Path> secretFile(EffectiveValue secret, Optional<Path> file) {
         if (secret.origin() instanceof ValueOrigin.InFile in) {
-            // JSON in a variable has this origin too, with the name of the variable as the file.
+            // Check that the secret really came from the configuration file. InFile is also used for JSON that was
+            // parsed from an environment variable.
             return file.filter(path -> path.toString().equals(in.file()));
         }
         return secret.origin() instanceof ValueOrigin.Environment variable && variable.isFile()
@@ -104,7 +105,7 @@ final class FilePermissionChecks {
         }
     }
 
-    /** Whether all users have this permission, and may enter all folders above the file. */
+    /** Returns whether all users have the permission and can traverse all parent directories of the file. */
     private static boolean everybodyMay(PosixFilePermission wanted, Path file) {
         try {
             Path real = file.toRealPath();
@@ -124,8 +125,9 @@ final class FilePermissionChecks {
     }
 
     /**
-     * Whether a container platform has mounted the file. It chooses the mode, usually 0444, and the container has no
-     * other users. Docker uses a fixed folder; Kubernetes mounts a read-only tmpfs anywhere.
+     * Returns whether the file is a secret mounted by a container platform. The platform chooses the mode, usually
+     * 0444, and the container has no other users. Docker uses a fixed directory, while Kubernetes mounts a read-only
+     * tmpfs at any path.
      */
     private static boolean isMountedSecret(Path file) {
         try {

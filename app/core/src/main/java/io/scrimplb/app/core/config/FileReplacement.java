@@ -25,7 +25,11 @@ final class FileReplacement implements Closeable {
     private final Path file;
     private final Path draft;
 
-    /** @param suffix the end of the draft's name */
+    /**
+     * Prepares the replacement of a file.
+     *
+     * @param suffix the suffix of the draft's file name
+     */
     FileReplacement(Path file, String suffix) {
         this.file = file;
         this.draft = file.resolveSibling("." + UUID.randomUUID() + suffix);
@@ -36,12 +40,14 @@ final class FileReplacement implements Closeable {
     }
 
     /**
-     * Writes the draft with the permissions of the file. A new file is readable only by its owner and group, because it may contain secrets.
+     * Writes the text to the temporary draft file, which gets the permissions, owner and group of the original. If
+     * there is no original, only the owner and group may read the draft, because it may contain secrets.
      *
-     * @return false if the draft could not be given the owner and group of the file, and belongs to the user of this process
+     * @return false if the owner or group could not be copied, so that the draft belongs to this process's user
      */
     boolean write(String text) throws IOException {
-        // Others may write to the directory, and could replace the draft with a link.
+        // Do not follow links when setting the owner and permissions. Another user who can write to the directory could
+        // replace the draft with a link to some other file.
         PosixFileAttributeView view =
                 Files.getFileAttributeView(draft, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
         FileAttribute<?>[] onlyOwner = view == null
@@ -72,20 +78,20 @@ final class FileReplacement implements Closeable {
             to.setGroup(old.group());
             to.setOwner(old.owner());
         } catch (IOException notPermitted) {
-            // Only root may give a file away.
+            // Only root can change the owner of a file.
             keepsOwner = false;
         }
         to.setPermissions(old.permissions());
         return keepsOwner;
     }
 
-    /** Puts the draft in the place of the file. */
+    /** Atomically replaces the file with the draft. */
     void commit() throws IOException {
         Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
         syncDirectoryOf(file);
     }
 
-    /** Deletes a file, if it exists, so that a crash does not bring it back. */
+    /** Deletes a file if it exists. Then syncs the directory, so that the deletion survives a crash. */
     static void delete(Path file) throws IOException {
         Files.deleteIfExists(file);
         syncDirectoryOf(file);

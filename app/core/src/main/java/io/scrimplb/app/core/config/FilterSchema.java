@@ -33,13 +33,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The keys for what happens to a request before it reaches an application. */
+/** Defines the configuration keys of filters, which process a request before it reaches an application. */
 public final class FilterSchema {
     private static final int MILLION = 1_000_000;
     private static final String CLIENT = "client";
     private static final String HEADER = "header:";
 
-    /** Visible ASCII. Spaces may only be inside. */
+    /** Matches printable ASCII without leading or trailing spaces. */
     private static final Pattern HEADER_VALUE = Pattern.compile("[\\x21-\\x7e](?:[\\x20-\\x7e]{0,4094}[\\x21-\\x7e])?");
 
     public static final ScalarType<String> HEADER_NAME = new ScalarType<>("header name", text -> {
@@ -65,7 +65,7 @@ public final class FilterSchema {
                         + QuotedText.quote(text));
     });
 
-    /** Gives the name of a header, or an empty text for the client's address. */
+    /** Parses a rate limit key into a header name, or into an empty string for the client's address. */
     private static final ScalarType<String> COUNTED_BY = new ScalarType<>("client or header:NAME", text -> {
         if (text.equals(CLIENT)) {
             return "";
@@ -101,7 +101,7 @@ public final class FilterSchema {
     static final Key<Long> BODY_BYTES = Key.of(
             "body-bytes", ScalarTypes.size(1, 1L << 40), "Maximum size of a request body. Larger requests get 413.");
 
-    /** {@code all}, {@code errors}, {@code off}, or a share of the requests that did not fail. */
+    /** Accepts {@code all}, {@code errors}, {@code off}, or the percentage of successful requests to log. */
     private static final ScalarType<FilterSpec> LOGGED =
             new ScalarType<>("all | errors | off | percentage", text -> switch (text) {
                 case "all" -> LogFilter.ALL;
@@ -177,7 +177,7 @@ public final class FilterSchema {
             RespondSchema.RESPOND,
             RespondSchema.REWRITE);
 
-    /** The kinds that need requests, which tcp and tls do not have. */
+    /** The filter kinds that require HTTP and are therefore invalid for tcp and tls. */
     static final List<Key<?>> HTTP_KINDS = KINDS.stream()
             .filter(kind -> !kind.equals(ALLOW) && !kind.equals(DENY))
             .toList();
@@ -207,7 +207,7 @@ public final class FilterSchema {
 
     private FilterSchema() {}
 
-    /** The filters of one entry of {@link #FILTERS}. */
+    /** Returns the filters defined by one entry of {@link #FILTERS}. */
     static List<FilterSpec> filters(Values entry) {
         List<FilterSpec> filters = new ArrayList<>();
         if (entry.has(ALLOW)) {
@@ -232,7 +232,7 @@ public final class FilterSchema {
         return filters;
     }
 
-    /** Whether a filter answers all requests of an application, so that it needs no port. */
+    /** Returns whether a filter responds to all of the application's requests, in which case it needs no port. */
     static boolean alwaysResponds(Values application) {
         return application.is(
                 SettingsSchema.OWN_FILTERS,

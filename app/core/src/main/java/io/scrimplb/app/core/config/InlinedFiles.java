@@ -23,12 +23,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Replaces the names of files in a document with their content, for {@code error-pages} and {@code auth.client-ca}. The load balancers that
- * use these settings do not have the files. Not thread-safe.
+ * Replaces each file name in the {@code error-pages} and {@code auth.client-ca} settings with that file's content. This
+ * is needed because the load balancers that apply these settings do not have the files. Not thread-safe.
  */
 final class InlinedFiles {
 
-    /** Limit for one file in a directory of applications, which can name the same file thousands of times. */
+    /** Maximum total size inlined into one application file, which could refer to the same file thousands of times. */
     private static final int MAX_CHARS_OF_DIRECTORY_FILE = WireLimits.MESSAGE_BYTES;
 
     private static final String WITHOUT_PAGE = "; until then, clients get the default page";
@@ -47,12 +47,15 @@ final class InlinedFiles {
             this.fault = fault;
         }
 
-        /** Whether a text is the content itself, and not the name of a file. */
+        /** Returns whether the text is inline content rather than a file name. */
         boolean isContent(String text) {
             return this == PAGE ? ErrorPageSchema.isPage(text) : text.contains("-----BEGIN ");
         }
 
-        /** What others may get of a file. A private key beside the certificates stays here. */
+        /**
+         * Returns the part of a file's content that may be shared. A private key stored with the certificates is left
+         * out.
+         */
         Optional<String> content(String file) {
             try {
                 return this == PAGE
@@ -77,22 +80,28 @@ final class InlinedFiles {
         this.problems = problems;
     }
 
-    /** For the configuration of this process, which may name any file. */
+    /** Creates an instance for the main configuration, which may refer to any file. */
     static InlinedFiles anywhere(ProblemList problems) {
         return new InlinedFiles(Optional.empty(), problems);
     }
 
-    /** For authors who may not read all files of this process. Everybody can see a page, so they may name only files in their directory. */
+    /**
+     * Creates an instance that reads only files within the given directory. Without this limit, the author of an
+     * application file could publish any file that this process can read, by naming it as an error page.
+     */
     static InlinedFiles within(Path directory, ProblemList problems) {
         return new InlinedFiles(Optional.of(directory), problems);
     }
 
-    /** The files that were read so far. */
+    /** Returns the files read so far. */
     List<Path> files() {
         return contents.keySet().stream().map(Named::file).toList();
     }
 
-    /** The pages that were left out so far, because their files cannot be used. Unlike an authority, a page protects nothing. */
+    /**
+     * Returns a problem for each error page that was skipped so far because its file is unusable. These problems are
+     * not fatal, because clients simply get the default page. An unusable CA file, in contrast, is an error.
+     */
     List<ConfigProblem> missingPages() {
         return missingPages.list();
     }
@@ -101,7 +110,11 @@ final class InlinedFiles {
         return apply(document, "", "");
     }
 
-    /** @param parent the key whose value the node is */
+    /**
+     * Inlines the files in a subtree.
+     *
+     * @param parent the key that has {@code node} as its value
+     */
     private ConfigNode apply(ConfigNode node, String path, String parent) {
         if (node instanceof Sequence sequence) {
             List<ConfigNode> elements = new ArrayList<>();
@@ -129,13 +142,14 @@ final class InlinedFiles {
         if (AuthSchema.AUTH.matches(parent) && AuthSchema.CLIENT_CA.matches(key)) {
             return Optional.of(Kind.AUTHORITIES);
         }
-        // Another key may be one that protects and is indented too far. It must stay, so that the schema refuses it.
+        // Under error-pages, treat only HTTP statuses as pages. A page whose file is missing is skipped, so a security
+        // setting that was indented here by mistake would otherwise be dropped instead of failing validation.
         return ErrorPageSchema.ERROR_PAGES.matches(parent) && ErrorPageSchema.isStatus(key)
                 ? Optional.of(Kind.PAGE)
                 : Optional.empty();
     }
 
-    /** Empty for a page that is left out. */
+    /** Replaces a file name with the file's content. Returns empty if an error page is skipped. */
     private Optional<ConfigNode> inline(Kind kind, Scalar written, String path) {
         if (written.kind() != ConfigNode.Kind.TEXT || kind.isContent(written.text())) {
             return Optional.of(written);
@@ -178,7 +192,8 @@ final class InlinedFiles {
         }
         String name = QuotedText.quote(written.text());
         if (directory.isPresent()) {
-            // Always the same message, so that it does not reveal which files exist elsewhere.
+            // Use the same message for every failure, so that it does not reveal which files exist outside the
+            // directory.
             throw new BadValueException(name + " is not a usable " + kind.noun + "; put " + kind.wanted + " into "
                     + QuotedText.printable(directory.get().toString()) + ", and refer to that file");
         }

@@ -29,13 +29,16 @@ public final class JsonSchema {
 
     private JsonSchema() {}
 
-    /** For the configuration file. */
+    /** Returns the schema of the configuration file. */
     public static ObjectNode ofConfiguration(ConfigSchema keys) {
         JsonSchema schema = new JsonSchema();
         return schema.document("Scrimp LB", schema.of(keys.root(), "configuration"));
     }
 
-    /** For a file in {@code application-config-dir}: an application, or a list of them. */
+    /**
+     * Returns the schema of a file in {@code application-config-dir}, which contains one application or a list of
+     * applications.
+     */
     public static ObjectNode ofApplications() {
         JsonSchema schema = new JsonSchema();
         ObjectNode one = schema.of(ApplicationSchema.inFile(), "application");
@@ -94,7 +97,10 @@ public final class JsonSchema {
         return name;
     }
 
-    /** Any scalar may be written as a string, such as {@code "${PORT}"}. The values of a choice are examples, since case does not matter. */
+    /**
+     * Returns the JSON Schema of a scalar. Any scalar may be a string, so that variables such as {@code "${PORT}"} are
+     * valid. Fixed choices are listed as {@code examples}, because {@code enum} would make them case-sensitive.
+     */
     private static ObjectNode scalar(ValueType<?> type) {
         if (type instanceof ListType<?> list) {
             return scalar(list.element());

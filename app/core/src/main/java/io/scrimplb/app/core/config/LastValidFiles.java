@@ -9,8 +9,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The last valid text of each application file, in the state directory. So a mistake that a running process tolerates does not take the
- * application, or its protection, away at the next start. Not thread-safe.
+ * Stores the last valid text of each application file in the state directory. When a file becomes invalid, the running
+ * process keeps using its last valid text. Saving that text lets a restarted process do the same, instead of losing the
+ * application or its protective settings. Not thread-safe.
  */
 final class LastValidFiles {
     private final SavedStates files;
@@ -25,7 +26,7 @@ final class LastValidFiles {
                 "an application whose file is invalid will not be served after a restart");
     }
 
-    /** The texts by the path of their file. Blocks. */
+    /** Reads the saved texts, keyed by file path. This method blocks. */
     Map<String, String> read() {
         saved = file.read(this::parse).orElse(Map.of());
         return saved;
@@ -40,7 +41,7 @@ final class LastValidFiles {
         return texts;
     }
 
-    /** Saves the texts if they have changed, and if this process can have the state directory. */
+    /** Saves the texts if they have changed and this process can lock the state directory. */
     void save(Map<String, String> texts) {
         if (texts.equals(saved)) {
             return;
@@ -48,7 +49,8 @@ final class LastValidFiles {
         try {
             files.hold();
         } catch (IOException notOurs) {
-            // The process before this one may be about to end. The next scan tries again.
+            // The state directory cannot be locked, perhaps because the previous process is still shutting down. Try
+            // saving again at the next scan.
             return;
         }
         saved = texts;

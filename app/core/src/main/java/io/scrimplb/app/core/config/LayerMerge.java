@@ -16,7 +16,7 @@ import java.util.Optional;
 final class LayerMerge {
     private LayerMerge() {}
 
-    /** All values of the upper layer, and those of the lower layer that it does not set. */
+    /** Merges two layers. Values in the upper layer take precedence. */
     static Mapping merge(ConfigSchema schema, Mapping upper, Mapping lower) {
         Optional<Scalar> provider = upper.find(ScrimpSchema.PROVIDER, Scalar.class);
         boolean otherProvider = provider.isPresent()
@@ -24,7 +24,8 @@ final class LayerMerge {
                         .filter(below ->
                                 !below.text().equalsIgnoreCase(provider.get().text()))
                         .isPresent();
-        // The keys of the provider that is replaced would be unknown to the new one.
+        // If the upper layer selects a different seed provider, drop the lower layer's provider settings. The new
+        // provider would reject them as unknown keys.
         Mapping rest = otherProvider ? lower.without(ScrimpSchema.PROVIDER_CONFIG.name()) : lower;
         return merge(schema.root(), upper, rest);
     }
@@ -34,7 +35,7 @@ final class LayerMerge {
         upper.entries().forEach((name, entry) -> {
             Optional<Key<?>> key =
                     type.keys().stream().filter(known -> known.matches(name)).findFirst();
-            // The lower layer may use an alias.
+            // Remove the lower layer's value for this key, even if it is written under an alias.
             key.ifPresent(known -> result.keySet().removeIf(known::matches));
             ConfigNode.Entry below = lower.entries().get(name);
             if (below != null
@@ -60,7 +61,11 @@ final class LayerMerge {
         return new Mapping(lower.origin(), result);
     }
 
-    /** If an element of a list is an application, it keeps the protection of the one that it replaces. */
+    /**
+     * Prevents an override from dropping an application's protective settings, such as its filters. If {@code element}
+     * overrides a same-named application in {@code lower}, the result inherits the protective settings from {@code
+     * lower}. Any other element is returned unchanged.
+     */
     private static ConfigNode keepingProtection(ConfigNode element, Sequence lower) {
         if (element instanceof Mapping application
                 && name(application).isPresent()

@@ -49,7 +49,7 @@ public record LoadBalancerConfig(
         sections = List.copyOf(sections);
     }
 
-    /** The limits that the proxy enforces. */
+    /** Returns the limits that the proxy enforces. */
     public LimitSpec limitSpec() {
         return new LimitSpec(
                 limits.headerBytes(),
@@ -60,7 +60,7 @@ public record LoadBalancerConfig(
                 timeouts.dataRateGrace());
     }
 
-    /** The logins that {@code auth} filters may name. */
+    /** Returns the logins that {@code auth} filters can refer to. */
     public List<LoginConfig> logins() {
         List<LoginConfig> logins = new ArrayList<>();
         for (RoutingHints hints : sections(RoutingHints.class)) {
@@ -69,12 +69,12 @@ public record LoadBalancerConfig(
         return logins;
     }
 
-    /** The settings of a feature module, by the type of their record. Empty if the section is optional and absent. */
+    /** Returns a feature module's settings by record type, or empty if the section is optional and absent. */
     public <T> Optional<T> section(Class<T> type) {
         return sections(type).stream().findFirst();
     }
 
-    /** The sections whose records implement an interface. */
+    /** Returns the section records that are instances of the given type. */
     public <T> List<T> sections(Class<T> type) {
         List<T> found = new ArrayList<>(1);
         for (Record section : sections) {

@@ -23,7 +23,6 @@ import java.util.stream.Stream;
 /** The keys of {@code load-balancer-config}. */
 final class LoadBalancerSchema {
     private static final Duration DAY = Duration.ofDays(1);
-    /** The smallest value that is accepted. */
     private static final long MIN_MEMORY_BYTES = 16L << 20;
 
     private static final long MAX_MEMORY_BYTES = 1L << 40;
@@ -43,7 +42,7 @@ final class LoadBalancerSchema {
     static final Key<String> GENERATOR_TARGET = ignored("generator-target");
     static final Key<String> GENERATOR_STDOUT = ignored("generator-stdout");
 
-    /** Keys of old files that have no effect any more. */
+    /** Obsolete keys that are still accepted in old files but have no effect. */
     static final List<Key<String>> IGNORED = List.of(GENERATOR, GENERATOR_TARGET, GENERATOR_STDOUT);
 
     static final Key<List<PortRange>> ALLOWED_LISTEN_PORTS = Key.of(
@@ -174,7 +173,7 @@ final class LoadBalancerSchema {
                             .defaultsTo("30s")),
             "Time limits.");
 
-    /** The type of the object, with the sections of the feature modules. */
+    /** Returns the type of {@code load-balancer-config}, including the sections of the feature modules. */
     static ObjectType with(List<ConfigSection> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(PUSH_PERIOD, PUSH_JITTER));
         keys.addAll(TlsSchema.keysWith(Place.CERTIFICATES.keysOf(sections)));
@@ -190,7 +189,7 @@ final class LoadBalancerSchema {
 
     private LoadBalancerSchema() {}
 
-    /** The networks that a key lists, with those of its presets. */
+    /** Returns the networks listed under a key, with presets expanded. */
     static List<AddressRange> networks(Values values, Key<List<List<AddressRange>>> key) {
         return values.need(key).stream().flatMap(List::stream).toList();
     }

@@ -5,9 +5,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Which configuration to load.
+ * Specifies the configuration to load.
  *
- * @param file the file to read; empty to search the usual places
- * @param role the role in which the process starts; empty if it starts none
+ * @param file the file to read, or empty to search the default locations
+ * @param role the role being started, or empty if the command starts none
  */
 public record LoadRequest(Optional<Path> file, Optional<Role> role, Overrides overrides) {}

@@ -16,15 +16,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A valid configuration.
+ * A loaded and validated configuration.
  *
- * @param schema the keys with which it was read
- * @param file the file that it was read from; empty if there is none
- * @param values all effective values in the order of the schema, secrets masked
- * @param warnings warnings, one line each
- * @param skipped mistakes that do not keep it from being used: missing error pages, and files that are not read
- * @param onlyOrchestrator whether it is for {@code scrimp orchestrator}, which opens no port for clients
- * @param source reads the configuration again
+ * @param schema the schema used to parse it
+ * @param file the configuration file, if any
+ * @param values all effective values in schema order, with secrets masked
+ * @param warnings one-line warnings
+ * @param skipped non-fatal problems: missing error pages and ignored configuration files
+ * @param onlyOrchestrator whether the command is {@code scrimp orchestrator}, which opens no client ports
+ * @param source reloads the configuration
  */
 public record LoadedConfig(
         ConfigSchema schema,
@@ -41,7 +41,11 @@ public record LoadedConfig(
         skipped = List.copyOf(skipped);
     }
 
-    /** Returns the {@link #values} of a load balancer with the defaults of the shared configuration applied. Documents of single applications are not included. */
+    /**
+     * Returns a load balancer's effective values, taking the cluster's shared configuration into account. The shared
+     * application defaults override the local defaults in {@link #values}. Overrides for individual applications are
+     * not included.
+     */
     public List<EffectiveValue> valuesWith(SharedConfig shared) {
         String section = ScrimpSchema.LOAD_BALANCER_CONFIG.name();
         List<String> keys = SettingsSchema.DEFAULTS.stream()
@@ -63,7 +67,10 @@ public record LoadedConfig(
         return merged;
     }
 
-    /** Completes the values of an application with the timeouts of the load balancer that the application does not replace. */
+    /**
+     * Adds the inherited timeouts to an application's values. An application inherits each of the load balancer's
+     * timeouts unless it overrides that timeout.
+     */
     public void addInheritedTimeouts(List<EffectiveValue> own) {
         String section = TimeoutSchema.OWN_TIMEOUTS.name();
         own.removeIf(value ->
@@ -79,18 +86,20 @@ public record LoadedConfig(
         }
     }
 
-    /** Whether a key at the top has a value from the file, the environment or a flag. */
+    /** Returns whether a top-level key is set by the file, the environment or a flag. */
     public boolean isSet(String key) {
         return values.stream()
                 .anyMatch(value -> value.path().equals(key) && !value.origin().equals(ValueOrigin.DEFAULT));
     }
 
-    /** The directory whose applications this process offers. */
+    /** Returns the directory of the application files that this process serves, if any. */
     public Optional<ApplicationDirectory> applicationDirectory() {
         return onlyOrchestrator ? Optional.empty() : config.backend().applicationDirectory();
     }
 
-    /** Where the file, the environment or a flag defines an application; empty if none does. */
+    /**
+     * Returns where the application is defined, or empty if it is not defined by the file, the environment or a flag.
+     */
     public Optional<ValueOrigin> originOf(String application) {
         return applicationNames()
                 .filter(value -> ApplicationVersion.nameIn(value.text()).equals(application))
@@ -98,7 +107,7 @@ public record LoadedConfig(
                 .findFirst();
     }
 
-    /** The names of the applications that {@code --app} defines. */
+    /** Returns the names of the applications defined by {@code --app}. */
     public Set<String> applicationsOfFlags() {
         return applicationNames()
                 .filter(value -> value.origin() instanceof ValueOrigin.Flag)
@@ -113,7 +122,7 @@ public record LoadedConfig(
                         && value.path().indexOf(']') == value.path().lastIndexOf(']'));
     }
 
-    /** The same with a change that also applies after each reload. */
+    /** Returns a copy with the change applied. The change is applied again after each reload. */
     public LoadedConfig map(UnaryOperator<ScrimpConfig> change) {
         return new LoadedConfig(
                 schema,

@@ -9,16 +9,19 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Where an application is that has no port of its own. The process that reads this setting serves it. Its path is never announced. */
+/**
+ * The directory or Unix socket behind an application that has no port of its own. It is served by the process in which
+ * it is configured. Its path is never announced to other members.
+ */
 public sealed interface LocalTarget {
 
-    /** As the configuration writes it. */
+    /** Returns the target in configuration syntax. */
     String label();
 
-    /** Where it has to be, whatever links say. */
+    /** Returns the directories within which the target must lie after symbolic links are resolved. */
     AllowedDirs allowed();
 
-    /** What load balancers learn about it. */
+    /** Returns the description of the target that is announced to load balancers. */
     ApplicationOptions.Content content();
 
     private static String idOf(Path path) {
@@ -27,12 +30,12 @@ public sealed interface LocalTarget {
     }
 
     /**
-     * A directory with files.
+     * A directory whose files are served.
      *
-     * @param dir absolute; may be a link
-     * @param index names of the files that stand for their directory, in the order of trying
-     * @param fallback path of the file that answers for those that do not exist; begins with a slash
-     * @param php address of php-fpm: a Unix socket, or a host that is not looked up yet
+     * @param dir an absolute path, which may be a symbolic link
+     * @param index the index file names, in the order in which they are tried
+     * @param fallback the file served for nonexistent paths, with a leading slash
+     * @param php the address of php-fpm: a Unix socket or an unresolved host
      */
     record Directory(
             Path dir,

@@ -25,7 +25,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The keys that name a directory, a socket or an address. Only files of this machine may have them; the admin API and the store do not know them. */
+/**
+ * Defines the keys that specify a directory, socket or address. They are allowed only in local files, not in the admin
+ * API or the configuration store.
+ */
 final class LocalTargetSchema {
 
     static final String UNIX = "unix:";
@@ -93,7 +96,10 @@ final class LocalTargetSchema {
             "Where the application listens, instead of a port: HOST:PORT or unix:PATH. Each address in a"
                     + " list is one endpoint. Host names are resolved on this machine, and DNS changes are picked up.");
 
-    /** The same key of a static backend, whose hosts are in {@code addresses}. */
+    /**
+     * The {@code address} key of a static backend. It accepts only a Unix socket, because hosts are listed in {@code
+     * addresses}.
+     */
     static final Key<Path> SOCKET = Key.of(
             "address",
             new ScalarType<>("unix:PATH", LocalTargetSchema::socket),
@@ -123,15 +129,15 @@ final class LocalTargetSchema {
         return path;
     }
 
-    /** Whether an application has one of these keys. */
+    /** Returns whether an application sets {@code files} or {@code address}. */
     static boolean isLocal(Values application) {
         return application.has(FILES) || application.has(ADDRESS) || application.has(SOCKET);
     }
 
     /**
-     * Checks that these keys fit the others.
+     * Checks that {@code files} and {@code address} are consistent with the application's other keys.
      *
-     * @param port the key that they replace
+     * @param port the key that cannot be set together with {@code files} or {@code address}
      */
     static void check(Values application, Key<?> port, ProblemList problems) {
         List<Key<?>> places = Stream.<Key<?>>of(port, ADDRESS, SOCKET, FILES)
@@ -168,7 +174,10 @@ final class LocalTargetSchema {
         }
     }
 
-    /** Checks an application of {@code application-config-dir}, whose author may not use all that this process can open. */
+    /**
+     * Checks that an application in {@code application-config-dir} refers only to allowed paths. Its author may have
+     * fewer permissions than this process.
+     */
     static void checkAllowed(Values application, AllowedDirs allowed, ProblemList problems) {
         for (SocketAddress address : application.find(ADDRESS).orElse(List.of())) {
             if (address instanceof UnixDomainSocketAddress socket) {
@@ -213,7 +222,7 @@ final class LocalTargetSchema {
                 .or(() -> application.find(SOCKET).map(path -> new LocalTarget.UnixSocket(path, allowed)));
     }
 
-    /** One endpoint for each address, or the application as it is if it has none. */
+    /** Returns one definition per address, or the unchanged application if it has no addresses. */
     static List<ApplicationDefinition> atEachAddress(
             ApplicationDefinition application, Values values, AllowedDirs allowed) {
         List<ApplicationDefinition> endpoints = new ArrayList<>();

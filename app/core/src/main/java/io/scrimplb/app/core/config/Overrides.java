@@ -19,16 +19,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Values from command-line flags, which override all others.
+ * Values from command-line flags, which override all other configuration sources.
  *
- * @param join load balancers to join, {@code host} or {@code host:port}, which replace the provider; or an invitation
- * @param applications added to those of the file; replaces an application with the same name
+ * @param join an invitation, or the load balancers to join as {@code host} or {@code host:port}, which replace the seed
+ *     provider
+ * @param applications additional applications; each replaces a configured application with the same name
  * @param adminAddress {@code host:port} or {@code off}
  * @param tunnel {@code on}, {@code auto} or {@code off}
  * @param docker the value of {@code --docker}, or {@link #NO_DOCKER}
  * @param onlyContainers whether {@code --only-containers} was given
- * @param acme the e-mail address for automatic certificates; it also accepts the terms of the authority
- * @param onlyOrchestrator whether the load balancer opens no port for clients, and is never handed out to them
+ * @param acme the e-mail address for automatic certificates; setting it also accepts the CA's terms
+ * @param onlyOrchestrator whether the load balancer opens no client ports and is never advertised to clients
  */
 public record Overrides(
         List<String> join,
@@ -55,7 +56,7 @@ public record Overrides(
         applications = List.copyOf(applications);
     }
 
-    /** For any command but {@code orchestrator}. */
+    /** Creates the overrides for a command other than {@code orchestrator}. */
     public Overrides(
             List<String> join,
             List<ApplicationFlag> applications,
@@ -64,27 +65,27 @@ public record Overrides(
         this(join, applications, adminAddress, tunnel, Optional.empty(), false, Optional.empty(), false);
     }
 
-    /** The same flags for the command {@code orchestrator}. */
+    /** Returns a copy for the {@code orchestrator} command. */
     public Overrides forOrchestrator() {
         return new Overrides(join, applications, adminAddress, tunnel, docker, onlyContainers, Optional.empty(), true);
     }
 
-    /** The same flags with {@code --acme}, if there is an address. */
+    /** Returns a copy with the given value of {@code --acme}. */
     public Overrides withAcme(Optional<String> email) {
         return new Overrides(join, applications, adminAddress, tunnel, docker, onlyContainers, email, onlyOrchestrator);
     }
 
-    /** The same flags with {@code --docker}, if it was given. */
+    /** Returns a copy with the given value of {@code --docker}. */
     public Overrides withDocker(Optional<String> labels) {
         return new Overrides(join, applications, adminAddress, tunnel, labels, onlyContainers, acme, onlyOrchestrator);
     }
 
-    /** The same flags with or without {@code --only-containers}. */
+    /** Returns a copy with {@code --only-containers} set or cleared. */
     public Overrides withOnlyContainers(boolean only) {
         return new Overrides(join, applications, adminAddress, tunnel, docker, only, acme, onlyOrchestrator);
     }
 
-    /** As {@link #parseJoin}, for {@code --acme}. */
+    /** Validates the value of {@code --acme}, reporting errors like {@link #parseJoin}. */
     public static String parseAcme(String text) {
         if (!text.matches("[^@\\s]+@[^@\\s]+")) {
             throw new IllegalArgumentException(
@@ -94,7 +95,8 @@ public record Overrides(
     }
 
     /**
-     * Checks the value of {@code --join}. Throws an {@link IllegalArgumentException} with one line if it is invalid.
+     * Validates the value of {@code --join}. Throws an {@link IllegalArgumentException} with a one-line message if it
+     * is invalid.
      */
     public static String parseJoin(String text) {
         if (text.matches("(?s)scrimp-(token|secret|api)-.{20,}")) {
@@ -104,7 +106,7 @@ public record Overrides(
         return Invitation.isMeant(text) ? text : checked(NetworkTypes.HOST_OPTIONAL_PORT, text);
     }
 
-    /** As {@link #parseJoin}, for {@code --admin-address}. */
+    /** Validates the value of {@code --admin-address}, reporting errors like {@link #parseJoin}. */
     public static String parseAdminAddress(String text) {
         return checked(NetworkTypes.ADMIN_ADDRESS, text);
     }
@@ -119,9 +121,9 @@ public record Overrides(
     }
 
     /**
-     * The file and the environment with these values merged over them.
+     * Merges these overrides over the values from the file and the environment.
      *
-     * @param role decides whose sections the flags set; those of both roles if it is empty
+     * @param role the role whose sections the flags apply to, or empty for both roles
      */
     Mapping over(ConfigSchema schema, Optional<Role> role, Mapping lower) {
         Mapping below = lower;
@@ -160,7 +162,7 @@ public record Overrides(
         return LayerMerge.merge(schema, Mapping.of(ValueOrigin.DEFAULT, values), below);
     }
 
-    /** The values that the flags set in the sections of {@code owner}, by the names of the sections. */
+    /** Returns the values that the flags set in the sections of {@code owner}, keyed by section name. */
     private Map<String, ConfigNode> valuesFor(ConfigSchema schema, Role owner, Optional<Role> running) {
         Map<String, ConfigNode> values = new LinkedHashMap<>();
         if (running.orElse(owner) != owner) {

@@ -20,9 +20,9 @@ import java.util.List;
 /** Types for keys that name a PEM file and need its content. */
 public final class PemTypes {
     /**
-     * Certificates of authorities.
+     * CA certificates read from a file.
      *
-     * @param pem the certificates only. They are sent to the load balancers, which do not have the file.
+     * @param pem only the certificates from the file. They are sent to the load balancers, which do not have the file.
      */
     public record Authorities(Path file, String pem) {}
 
@@ -44,9 +44,12 @@ public final class PemTypes {
     });
 
     /**
-     * The same for authors who may not be allowed to read all files that this process can read. The error message is
-     * always the same, so that it does not reveal which files exist and what they contain. Reads only regular files
-     * that are not empty, with a time limit, because reading a pipe or a file of the kernel may block forever.
+     * The type for a CA file whose path comes from an untrusted user.
+     *
+     * <p>Every failure gives the same error message, so the user cannot learn which files exist or what they contain.
+     *
+     * <p>Only non-empty regular files are read, and with a timeout, because reading a pipe or kernel file may block
+     * forever.
      */
     static final ScalarType<Authorities> GUARDED_AUTHORITIES = new ScalarType<>(AUTHORITIES.label(), text -> {
         try {
@@ -70,7 +73,7 @@ public final class PemTypes {
                 + " KiB of certificates in PEM format");
     });
 
-    /** The certificates themselves instead of the name of a file, for authors on other machines. */
+    /** CA certificates given inline instead of as a file name, for authors on other machines. */
     static final ScalarType<Authorities> INLINE_AUTHORITIES = new ScalarType<>("certificates in PEM format", text -> {
         try {
             String pem = Pem.of(CertificateChains.read(text.getBytes(StandardCharsets.UTF_8)));
@@ -85,7 +88,11 @@ public final class PemTypes {
         throw new BadValueException("has more than " + WireLimits.CA_CHARS / 1024 + " KiB of certificates");
     });
 
-    /** In configuration files, {@link InlinedFiles} has replaced the name of a file before. No message shows the text. */
+    /**
+     * The type for CA certificates that authenticate clients, given as inline PEM. If a configuration file gives a file
+     * name instead, {@link InlinedFiles} has already replaced the name with the content. Error messages never quote the
+     * value.
+     */
     static final ScalarType<List<X509Certificate>> CLIENT_AUTHORITIES = new ScalarType<>("PEM file", text -> {
         if (text.contains("PRIVATE KEY-----")) {
             throw new BadValueException(

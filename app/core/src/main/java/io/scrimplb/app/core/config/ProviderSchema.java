@@ -75,22 +75,25 @@ public final class ProviderSchema {
                 return type;
             });
 
-    /** The keys of all providers, for environment variables, because the provider may be set in another place. */
+    /**
+     * A type that accepts the keys of all seed providers. It is used to read environment variables, when the provider
+     * may not be known yet because another source, such as the file, selects it.
+     */
     public static final ObjectType ANY = anyProvider();
 
     private ProviderSchema() {}
 
-    /** All providers, in the order of the reference page. */
+    /** Returns all providers, in the order used by the reference page. */
     static Map<String, ObjectType> all() {
         return BY_PROVIDER;
     }
 
-    /** The keys of a provider, whose type may be in upper or lower case. Empty if there is no such provider. */
+    /** Returns the keys of a provider, or empty if it is unknown. The type is case-insensitive. */
     static Optional<ObjectType> of(String type) {
         return Optional.ofNullable(BY_PROVIDER.get(type.toLowerCase(Locale.ROOT)));
     }
 
-    /** The values that were written, in the form that the provider's factory takes. */
+    /** Converts the explicitly set values to the JSON that the provider's factory expects. */
     public static ObjectNode toJson(String provider, Optional<Values> written) {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         written.ifPresent(values -> of(provider).orElseThrow().keys().stream()
@@ -128,7 +131,7 @@ public final class ProviderSchema {
         for (ObjectType type : BY_PROVIDER.values()) {
             for (Key<?> key : type.keys()) {
                 if (keys.stream().noneMatch(known -> known.name().equals(key.name()))) {
-                    // Whether a key is required depends on the provider.
+                    // Make every key optional, because a key that one provider requires may not apply to another.
                     keys.add(key.optional());
                 }
             }

@@ -8,10 +8,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** An entry of {@code trusted-proxies}, {@code allow} and the like: a network, or the name of a preset that stands for several. */
+/**
+ * Parses the entries of {@code trusted-proxies}, {@code allow} and similar keys. An entry is a network or the name of a
+ * preset list of networks.
+ */
 public final class ProxyNetworks {
     /**
-     * The addresses from which Cloudflare connects to origin servers. Source: www.cloudflare.com/ips, as copies of that list had it in
+     * The addresses from which Cloudflare connects to origin servers, taken from copies of www.cloudflare.com/ips as of
      * November 2026.
      */
     private static final String CLOUDFLARE = """
@@ -21,7 +24,10 @@ public final class ProxyNetworks {
             2400:cb00::/32 2405:8100::/32 2405:b500::/32 2606:4700::/32 2803:f800::/32 2a06:98c0::/29 2c0f:f248::/32
             """;
 
-    /** RFC 1918, RFC 4193 and loopback. Not 100.64.0.0/10 or link-local addresses, which the other customers of a provider may have. */
+    /**
+     * The RFC 1918, RFC 4193 and loopback ranges. 100.64.0.0/10 and link-local addresses are excluded, because a
+     * hosting provider's other customers may use them.
+     */
     private static final String PRIVATE = "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 127.0.0.0/8 fc00::/7 ::1";
 
     public static final ScalarType<List<AddressRange>> TYPE =
@@ -29,7 +35,10 @@ public final class ProxyNetworks {
 
     private ProxyNetworks() {}
 
-    /** The networks of a list of entries, in CIDR form. Each appears once, or a short list of presets could cause much matching. */
+    /**
+     * Returns the networks of all entries in CIDR notation. Duplicates are removed, because repeating a preset could
+     * otherwise make matching expensive.
+     */
     static List<String> texts(List<List<AddressRange>> entries) {
         return entries.stream()
                 .flatMap(List::stream)

@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What came of reading the configuration again.
+ * The result of reloading the configuration.
  *
- * @param applied false if the file has a mistake, so that nothing has changed
- * @param errors one line each. If it was applied, they are those of {@code application-config-dir} and {@link LoadedConfig#skipped}
- * @param needRestart the keys whose values differ from those at the start, and that apply only after a restart
+ * @param applied false if the file has an error, in which case nothing has changed
+ * @param errors one-line error messages. If the reload was applied, they come from {@code application-config-dir} and
+ *     {@link LoadedConfig#skipped}
+ * @param needRestart the keys that have changed since startup but take effect only after a restart
  */
 public record Reload(boolean applied, List<String> errors, List<String> needRestart) {
     private static final Logger log = LoggerFactory.getLogger(Reload.class);
@@ -38,10 +39,10 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     }
 
     /**
-     * Reads the configuration again, and logs the result.
+     * Reloads the configuration and logs the result.
      *
-     * @param started the configuration with which the process has started
-     * @param apply puts a valid configuration in force
+     * @param started the configuration with which the process started
+     * @param apply applies the new configuration if it is valid
      */
     public static Reload run(LoadedConfig started, Role role, Consumer<LoadedConfig> apply) {
         try {
@@ -100,7 +101,10 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         return values;
     }
 
-    /** The key to name for a value; empty if a reload applies it, or if the role ignores it. */
+    /**
+     * Returns the key to report as needing a restart when the value at {@code path} changes. Returns empty if a reload
+     * applies the value or the role ignores it.
+     */
     private static Optional<String> fixedKey(String path, Role role, List<String> fixed) {
         if (!path.startsWith(BALANCER)) {
             return EffectiveValue.isWithin(path, APPLICATIONS) ? Optional.empty() : Optional.of(path);

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** The keys {@code rollout} and {@code compatible-with}. */
+/** Defines the configuration keys {@code rollout} and {@code compatible-with}. */
 final class RolloutSchema {
     private static final int MAX_RANGE_CHARS = 64;
 
@@ -113,7 +113,7 @@ final class RolloutSchema {
 
     private RolloutSchema() {}
 
-    /** What is wrong with a list of steps; empty if nothing is. */
+    /** Returns an error message if the list of rollout steps is invalid. */
     static Optional<String> fault(List<Integer> steps) {
         boolean valid = !steps.isEmpty()
                 && steps.size() <= RolloutSettings.Automatic.MAX_STEPS

@@ -7,32 +7,41 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What the routing has to know about a section of a feature module. The section's record implements it. */
+/**
+ * Exposes the parts of a feature module's configuration that affect routing. It is implemented by the record of the
+ * module's section.
+ */
 public interface RoutingHints {
-    /** The name of the console's upstream. No application can have it, because of the position of the colon. */
+    /** The name of the console's upstream. It is not a valid application name, so it cannot collide with one. */
     String CONSOLE_UPSTREAM = "scrimp:console";
 
-    /** The domain at which the feature serves the console, and which no application may get. */
+    /** Returns the domain on which the feature serves the console. Applications cannot use this domain. */
     default Optional<String> consoleDomain() {
         return Optional.empty();
     }
 
-    /** The logins that {@code auth} filters may name. */
+    /** Returns the logins that {@code auth} filters can refer to. */
     default List<LoginConfig> logins() {
         return List.of();
     }
 
-    /** Whether and where the feature orders certificates. Empty if it has nothing to do with certificates. */
+    /**
+     * Returns whether and where the feature orders certificates, or empty if the feature does not deal with
+     * certificates.
+     */
     default Optional<TlsConfig.Ordering> certificateOrdering() {
         return Optional.empty();
     }
 
-    /** The applications that the feature scales, by name, each with the domains that tell it from applications of other owners. */
+    /**
+     * Returns the applications that the feature scales, as a map from application name to domains. Different owners may
+     * use the same application name, so the domains identify which application is meant.
+     */
     default Map<String, Set<String>> scaledApplications() {
         return Map.of();
     }
 
-    /** The address of the feature's name server, whose port no application may get. */
+    /** Returns the address of the feature's name server. Applications cannot use its port. */
     default Optional<InetSocketAddress> nameServer() {
         return Optional.empty();
     }

@@ -27,18 +27,20 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Writes the values of command-line flags into the configuration file. The file keeps its comments, its owner and its permissions. No other
- * setting is removed: the values of a list are added to those that the file already has.
+ * Writes the values of command-line flags into the configuration file. The file keeps its comments, owner and
+ * permissions. No other setting is removed. If a flag sets a list, its values are added to the list in the file.
  */
 public final class SavedFlags {
     private SavedFlags() {}
 
     /**
-     * Saves the flags of a request. The file is replaced as a whole, and only if its new text is valid.
+     * Writes the command-line flags in {@code request} to the configuration file. The file is replaced as a whole, and
+     * only if its new text is valid.
      *
-     * @param request has no applications and no invitation, because these are not settings
-     * @param file the file that the loader finds for the request
-     * @throws ConfigException if the result would be invalid, or if a flag would have no effect or replace another setting
+     * @param request must not contain applications or an invitation, because these are not settings
+     * @param file the configuration file that {@code loader} finds for {@code request}
+     * @throws ConfigException if the result would be invalid, or if a flag would have no effect or would replace
+     *     another setting
      * @throws IOException if the file cannot be written; it is then unchanged
      */
     public static void save(ConfigLoader loader, LoadRequest request, Path file) throws ConfigException, IOException {
@@ -61,10 +63,12 @@ public final class SavedFlags {
             checkNotOverridden(wanted, withoutFlags(loader, request, file));
             return;
         }
-        // The ending of the name decides whether it is read as YAML.
+        // Give the temporary file the original's extension. It is loaded below as a check, and the extension decides
+        // whether it is parsed as YAML or JSON.
         try (var replacement = new FileReplacement(file.toRealPath(), "." + file.getFileName())) {
             if (!replacement.write(after)) {
-                // With another owner, the service might no longer be able to read the file.
+                // The file's owner could not be preserved. Give up, because the service might be unable to read a file
+                // with a different owner.
                 throw new AccessDeniedException(file.toString());
             }
             checkNotOverridden(wanted, withoutFlags(loader, request, replacement.draft()));
@@ -92,7 +96,10 @@ public final class SavedFlags {
         }
     }
 
-    /** A flag overrides a variable, but a value in the file does not. */
+    /**
+     * Checks that no environment variable overrides a saved value. Flags take precedence over variables, but values in
+     * the file do not.
+     */
     private static void checkNotOverridden(LoadedConfig wanted, LoadedConfig saved) throws ConfigException {
         Map<String, Set<String>> flagged = wanted.values().stream()
                 .filter(value -> value.origin() instanceof ValueOrigin.Flag)
@@ -131,7 +138,9 @@ public final class SavedFlags {
         }
     }
 
-    /** Adds an element to a list that lacks it. The list may be missing, or be written as its only element. */
+    /**
+     * Appends an element to a list unless it is already present. The list may be absent or written as a single scalar.
+     */
     private static void append(DocumentEditor editor, JsonPointer path, String element) throws UneditableException {
         JsonNode present = editor.get(path);
         TextNode value = TextNode.valueOf(element);

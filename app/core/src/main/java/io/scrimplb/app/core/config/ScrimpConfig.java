@@ -16,12 +16,17 @@ public record ScrimpConfig(
         AdminConfig admin,
         LoadBalancerConfig loadBalancer,
         BackendConfig backend) {
-    /** The same for another way into the cluster. */
+    /** Returns a copy with different cluster and seed settings. */
     public ScrimpConfig with(ClusterConfig otherCluster, SeedSourceConfig otherSeeds) {
         return new ScrimpConfig(role, otherCluster, otherSeeds, admin, loadBalancer, backend);
     }
 
-    /** The same as {@link #tunnel()} for any role. The applications of a load balancer may listen on loopback. */
+    /**
+     * Returns the tunnel mode for the given role. For a backend, see {@link #tunnel()}.
+     *
+     * <p>A load balancer defaults to {@code auto}, so that other load balancers can reach applications on its loopback
+     * address. Without a cluster secret, its tunnels are always off.
+     */
     public TunnelMode tunnel(Role of) {
         if (of == Role.BACKEND) {
             return tunnel();
@@ -30,8 +35,16 @@ public record ScrimpConfig(
     }
 
     /**
-     * Whether load balancers reach a backend through connections that it makes. The default is {@code auto} for a backend that may stand
-     * anywhere, and for one that has no settings for the network, so that its applications may listen on loopback.
+     * Returns this backend's tunnel mode. A tunnel is a connection that the backend opens and through which a load
+     * balancer sends it requests.
+     *
+     * <p>The default is {@code off}, but {@code auto} in two cases:
+     *
+     * <ul>
+     * <li>The backend has a join token. It may be on a network that the load balancers cannot reach.
+     * <li>The backend joins a secured cluster through localhost, and has no bind or advertise address. Its applications
+     * may listen only on loopback.
+     * </ul>
      */
     public TunnelMode tunnel() {
         boolean besideLoadBalancer = cluster.secured()

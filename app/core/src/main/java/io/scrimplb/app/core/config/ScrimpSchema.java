@@ -20,9 +20,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The top-level keys of the configuration. Large objects have their own schemas, and {@link ConfigSchema} adds those of the feature modules. */
+/**
+ * The top-level keys of the configuration. Large objects have their own schemas. {@link ConfigSchema} adds the keys of
+ * the feature modules.
+ */
 public final class ScrimpSchema {
-    /** Whether the program was installed with its systemd services. Its start script then sets this property for every command. */
+    /**
+     * Whether the program was installed with its systemd services. The start script of such an installation sets the
+     * system property for every command.
+     */
     public static final boolean IS_PACKAGED = Boolean.getBoolean("scrimp.packaged");
 
     static final Key<Boolean> LB = Key.of(
@@ -199,7 +205,7 @@ public final class ScrimpSchema {
         return IS_PACKAGED ? key.defaultsTo(text) : key;
     }
 
-    /** The type of {@code backend-config}, with the sections of the feature modules. */
+    /** Returns the type of {@code backend-config}, including the sections of the feature modules. */
     static ObjectType backendWith(List<Key<?>> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(APPLICATION_CONFIG_DIR, ALLOWED_DIRS, SleepSchema.ALLOWED_UNITS));
         keys.addAll(sections);
@@ -207,7 +213,7 @@ public final class ScrimpSchema {
         return new ObjectType(true, keys);
     }
 
-    /** Fills in the defaults that depend on the role. Shows both if the role is unknown. */
+    /** Fills in the role-dependent defaults. If the role is unknown, the defaults of both roles are shown. */
     static List<EffectiveValue> withRoleDefaults(List<EffectiveValue> values, Values root, Optional<Role> role) {
         Optional<Role> known = role.or(() -> role(root));
         Map<String, String> defaults = Map.of(

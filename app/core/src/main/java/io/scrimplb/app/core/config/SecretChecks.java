@@ -15,14 +15,20 @@ import io.scrimplb.membership.trust.SecretException;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Types and checks for cluster secrets and join tokens. No message shows any part of them. */
+/**
+ * Value types and checks for cluster secrets and join tokens. Error messages never include any part of a secret or
+ * token.
+ */
 public final class SecretChecks {
-    /** Any text. Its strength is checked later, because that depends on {@code allow-weak-secret}. */
+    /**
+     * Accepts any text as a secret. Its strength is checked later, because that check depends on {@code
+     * allow-weak-secret}.
+     */
     public static final ScalarType<String> SECRET = new ScalarType<>("secret", ScalarTypes.TEXT::parse);
 
     public static final ScalarType<JoinToken> JOIN_TOKEN = new ScalarType<>("join token", text -> {
         if (text.isBlank()) {
-            // Reports an empty text as for all other keys.
+            // This call throws the standard error for an empty value.
             ScalarTypes.TEXT.parse(text);
         }
         try {
@@ -46,7 +52,11 @@ public final class SecretChecks {
         this.problems = problems;
     }
 
-    /** @param role the role in which the process starts; empty if it starts none */
+    /**
+     * Checks the secrets and the join token of a configuration.
+     *
+     * @param role the role being started, or empty if the command starts none
+     */
     void check(Values root, Optional<Role> role) {
         checkStrength(root, root, ScrimpSchema.CLUSTER_SECRET);
         checkStrength(root, root, ScrimpSchema.PREVIOUS_CLUSTER_SECRET);
@@ -85,19 +95,19 @@ public final class SecretChecks {
         }
     }
 
-    /** Whether the process will have a credential: one that is configured, or one that it makes or has saved. */
+    /** Returns whether the process will have a credential, be it configured, generated or previously saved. */
     static boolean isClosed(Values root) {
         return Stream.of(ScrimpSchema.CLUSTER_SECRET, ScrimpSchema.JOIN_TOKEN, ScrimpSchema.INVITATION)
                         .anyMatch(root::has)
                 || !root.has(ScrimpSchema.PROVIDER);
     }
 
-    /** The secret, after {@link #check} has found no problem. */
+    /** Returns the secret in a top-level key. Call this only after {@link #check} has found no problems. */
     static Optional<ClusterSecret> secret(Values root, Key<String> key) {
         return secret(root, root, key);
     }
 
-    /** The same for a key of an object below the root. */
+    /** Returns the secret in a key of a nested object. The secret must already have been validated. */
     public static Optional<ClusterSecret> secret(Values root, Values object, Key<String> key) {
         return object.find(key).map(text -> {
             try {

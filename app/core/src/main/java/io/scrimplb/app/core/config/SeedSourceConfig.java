@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 public record SeedSourceConfig(String provider, ObjectNode providerConfig, String resolver) {
     private static final Pattern LOOPBACK = Pattern.compile("(localhost|127(\\.[0-9]+){3}|\\[::1])(:[0-9]+)?|::1");
 
-    /** Whether it names no seed, or only loopback addresses. */
+    /** Returns whether there are no seeds, or only loopback seeds. */
     boolean namesOnlyThisMachine() {
         List<String> seeds = new ArrayList<>(providerConfig.findValuesAsText("ip"));
         providerConfig.path("addresses").forEach(address -> seeds.add(address.asText()));

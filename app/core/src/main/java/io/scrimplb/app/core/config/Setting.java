@@ -13,10 +13,10 @@ import java.util.function.Predicate;
 /**
  * One entry of the table in {@link SettingsSchema}.
  *
- * @param key as a key of {@code load-balancer-config}
- * @param ownKey as a key of an application
- * @param value the part of the settings that it decides, to find out in which keys two backends differ
- * @param filters empty unless it takes effect through filters
+ * @param key the setting's key in {@code load-balancer-config}
+ * @param ownKey the setting's key in an application
+ * @param value extracts the setting's effective value, which is used to find the keys on which two backends differ
+ * @param filters present only if the setting is implemented by filters
  */
 record Setting(
         Key<?> key,
@@ -25,28 +25,41 @@ record Setting(
         Optional<Filters> filters,
         Set<Trait> traits) {
     enum Trait {
-        /** An application without requests cannot have it. */
+        /** The setting is valid only for HTTP applications. */
         NEEDS_HTTP,
-        /** An application with the protocol udp cannot have it. */
+        /** The setting is invalid for UDP applications. */
         NEEDS_CONNECTIONS,
-        /** It stays at the load balancer next to the application, and is not announced to its parents. */
+        /**
+         * Only the load balancer closest to the application applies this setting. The setting is not announced to
+         * parent load balancers.
+         */
         NOT_FOR_PARENTS,
-        /** Only an application can set it. The load balancer has a key of its own for the default. */
+        /**
+         * The setting can be given only per application. Its default comes from a different key in the load balancer's
+         * configuration.
+         */
         NO_DEFAULT,
-        /** The application is not served if it cannot be read, and it goes only if somebody removes it by name. */
+        /**
+         * The setting protects the application. The application is not served if the setting is invalid, and the
+         * setting can only be removed explicitly.
+         */
         PROTECTIVE
     }
 
-    /** The order of filters. Within a phase, that of the table counts. */
+    /** Determines the order of filters. Within a phase, filters run in the order of the settings table. */
     enum Phase {
-        /** Also sees requests that another filter refuses. */
+        /** Runs first, and so also sees requests that another filter rejects. */
         OBSERVE,
         PROCESS,
-        /** Counts only requests that the others let pass. */
+        /** Runs last, and so counts only requests that the other filters accept. */
         LIMIT
     }
 
-    /** @param recognizes whether a filter comes from this setting */
+    /**
+     * Describes the filters that implement a setting.
+     *
+     * @param recognizes tests whether a filter originates from this setting
+     */
     record Filters(Phase phase, Predicate<FilterSpec> recognizes, Function<Values, List<FilterSpec>> reader) {}
 
     static Setting of(Key<?> key, Function<ApplicationSettings, Object> value, Trait... traits) {
@@ -54,9 +67,9 @@ record Setting(
     }
 
     /**
-     * A setting that adds filters to the routes of an application. It {@link Trait#NEEDS_HTTP}.
+     * Creates a setting that adds filters to an application's routes. It always has the trait {@link Trait#NEEDS_HTTP}.
      *
-     * @param toFilters called if the key has a value
+     * @param toFilters converts the value to filters; called only if the key has a value
      */
     static <T> Setting filter(
             Key<T> key,
@@ -74,7 +87,7 @@ record Setting(
                 EnumSet.of(Trait.NEEDS_HTTP, traits));
     }
 
-    /** For a setting whose key in an application has another type or description. */
+    /** Returns a copy whose application-level key has a different type or description. */
     Setting withOwnKey(Key<?> other) {
         return new Setting(key, other, value, filters, traits);
     }

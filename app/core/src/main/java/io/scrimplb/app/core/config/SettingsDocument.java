@@ -8,18 +8,22 @@ import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import java.util.List;
 
 /**
- * Settings of one application or of all, as an operator wrote them.
+ * An operator's settings for one application or for all applications.
  *
- * @param written valid values of {@link SettingsSchema#DEFAULTS}
- * @param removedFilters names of the filters that it removes from the settings below it
- * @param complete false if filters were written that this version cannot read. Applications must not be served without them, since they
- *     may protect them
+ * @param written valid values for {@link SettingsSchema#DEFAULTS}
+ * @param removedFilters the names of the filters to remove from the underlying settings
+ * @param complete false if the document has filters that this version cannot parse. The affected applications must not
+ *     be served then, because those filters may protect them
  */
 public record SettingsDocument(Mapping written, List<String> removedFilters, boolean complete) {
     public static final SettingsDocument NONE =
             new SettingsDocument(Mapping.empty(ValueOrigin.DEFAULT), List.of(), true);
 
-    /** Lays it over other settings. Its filters come last, except those of which the first one counts. */
+    /**
+     * Merges this document over the given settings. The document's filters are normally appended, but {@code respond}
+     * and {@code rewrite} filters are prepended. This gives them precedence, because only the first matching filter of
+     * those kinds is applied.
+     */
     Mapping over(Mapping lower) {
         Mapping first = SettingsLayers.withFilters(
                 written, kind -> RespondSchema.RESPOND.matches(kind) || RespondSchema.REWRITE.matches(kind));
@@ -27,7 +31,7 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
         return SettingsLayers.merge(written, SettingsLayers.merge(kept, first));
     }
 
-    /** Whether it has filters, readable or not. */
+    /** Returns whether this document has any filters, including filters that cannot be parsed. */
     public boolean hasFilters() {
         return !complete || written.entries().containsKey(SettingsSchema.FILTERS.name());
     }
@@ -37,9 +41,9 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
     }
 
     /**
-     * Whether an application that does not speak HTTP cannot have them.
+     * Returns whether these settings are valid only for HTTP applications.
      *
-     * @param named whether its clients name a host, as with TLS
+     * @param named whether the application's clients send a host name, as they do with TLS
      */
     public boolean needsHttp(boolean named) {
         boolean forHttp = new SchemaReader(new ProblemList(), (key, siblings) -> key.type())
@@ -56,7 +60,10 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
                                 && written.entries().containsKey(name));
     }
 
-    /** The names of the keys that an application with the protocol udp cannot have, beside those that need HTTP. */
+    /**
+     * Returns the keys in this document that need a connection and are therefore invalid for UDP applications. Keys
+     * that require HTTP are not included.
+     */
     public List<String> notForUdp() {
         return SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS).stream()
                 .filter(written.entries()::containsKey)

@@ -17,18 +17,21 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
-/** Lays one source of an application's settings over another. Protection goes only if somebody removes it by name. */
+/** Merges the layers of an application's settings. Protective settings are kept unless they are explicitly removed. */
 final class SettingsLayers {
     private SettingsLayers() {}
 
-    /** The keys of both layers. Filters add up; for any other key, the upper layer counts. A null sets nothing. */
+    /**
+     * Merges two layers. Filters are concatenated, and for all other keys the upper layer wins unless its value is
+     * null.
+     */
     static Mapping merge(Mapping upper, Mapping lower) {
         Map<String, ConfigNode.Entry> all = new LinkedHashMap<>(lower.entries());
         upper.entries().forEach((name, entry) -> all.merge(name, entry, (below, above) -> merge(name, above, below)));
         return new Mapping(lower.origin(), all);
     }
 
-    /** The same for one key. */
+    /** Merges the values that two layers have for one key. */
     static ConfigNode.Entry merge(String name, ConfigNode.Entry upper, ConfigNode.Entry lower) {
         if (name.equals(SettingsSchema.FILTERS.name())
                 && lower.value() instanceof Sequence first
@@ -40,7 +43,10 @@ final class SettingsLayers {
         return upper.value() instanceof Scalar scalar && scalar.kind() == ConfigNode.Kind.NULL ? lower : upper;
     }
 
-    /** The entries of the upper list without the filters that the lower one has under the same conditions, so that no header is added twice. */
+    /**
+     * Returns the filters in {@code upper} that are not duplicates. A filter is a duplicate if {@code lower} has the
+     * same filter with the same conditions. Dropping it prevents a header from being added twice, for example.
+     */
     private static List<ConfigNode> withoutRepeats(Sequence upper, Sequence lower) {
         Set<String> present = new HashSet<>();
         for (ConfigNode entry : lower.elements()) {
@@ -51,14 +57,17 @@ final class SettingsLayers {
         return only(upper, (entry, kind) -> !present.contains(text(entry, kind)));
     }
 
-    /** One filter of an entry with its conditions. */
+    /**
+     * Extracts the filter of the given kind from a filter list entry, together with the entry's conditions. Returns
+     * them as JSON text, so that filters can be compared.
+     */
     private static String text(Mapping entry, String kind) {
         Map<String, ConfigNode.Entry> parts = new TreeMap<>(entry.entries());
         parts.keySet().removeIf(key -> !key.equals(kind) && !ConditionSchema.isCondition(key));
         return JsonText.of(new Mapping(entry.origin(), parts));
     }
 
-    /** The wanted filters of a list, each with its conditions. */
+    /** Returns the filters that match the predicate, each with its conditions. */
     private static List<ConfigNode> only(Sequence list, BiPredicate<Mapping, String> wanted) {
         List<ConfigNode> kept = new ArrayList<>();
         for (ConfigNode entry : list.elements()) {
@@ -70,21 +79,24 @@ final class SettingsLayers {
                     kept.add(new Mapping(filters.origin(), others));
                 }
             } else {
-                // The schema reports it.
+                // Keep the malformed entry so that validation reports it.
                 kept.add(entry);
             }
         }
         return kept;
     }
 
-    /** An application that takes the place of another with the same name, and keeps only its protection. */
+    /**
+     * Replaces the application {@code lower} with {@code upper}, which has the same name. Only the protective settings
+     * of {@code lower} are kept.
+     */
     static Mapping replace(Mapping upper, Mapping lower) {
         Map<String, ConfigNode.Entry> kept = new LinkedHashMap<>(lower.entries());
         kept.keySet().retainAll(SettingsSchema.names(Setting.Trait.PROTECTIVE));
         return merge(upper, new Mapping(upper.origin(), kept));
     }
 
-    /** The settings with only some kinds of filters. */
+    /** Returns a copy of the settings that keeps only the given kinds of filters. */
     static Mapping withFilters(Mapping settings, Predicate<String> kinds) {
         Optional<Sequence> filters = settings.find(SettingsSchema.FILTERS, Sequence.class);
         if (filters.isEmpty()) {
@@ -97,7 +109,7 @@ final class SettingsLayers {
         return new Mapping(settings.origin(), all);
     }
 
-    /** The settings without the filters of these names. */
+    /** Returns the settings without the named filters. */
     static Mapping withoutFilters(Mapping settings, List<String> names) {
         return names.isEmpty() ? settings : withFilters(settings, kind -> !names.contains(kind));
     }

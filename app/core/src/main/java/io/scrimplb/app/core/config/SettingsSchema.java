@@ -36,11 +36,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The keys that an application and {@code load-balancer-config} have in common. The load balancer's values are the defaults of
- * all applications. To add a setting, add an entry to {@link #ALL}. One that is not a filter also needs a field in a spec, set in {@link #toSettings}.
+ * The keys that can be set both on an application and in {@code load-balancer-config}. The values in {@code
+ * load-balancer-config} are the defaults for all applications.
+ *
+ * <p>To add a setting, add an entry to {@link #ALL}. Unless the setting is a filter, also add a field to a spec and set
+ * that field in {@link #toSettings}.
  */
 final class SettingsSchema {
-    /** Members with join tokens may set it, so it also bounds what their applications cost the load balancer. */
+    /**
+     * Minimum health check interval. Backends choose the interval for their own applications, so without a minimum, an
+     * untrusted backend could overload the load balancer with checks.
+     */
     private static final Duration SHORTEST_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration HOUR = Duration.ofHours(1);
@@ -60,7 +66,10 @@ final class SettingsSchema {
                 "must be a status code such as 200, or a range such as 200-399, not " + QuotedText.quote(text));
     });
 
-    /** The load balancer writes it into a request, so it has only characters that a request line may have. */
+    /**
+     * The path of a health check. It is copied into a request, so only characters that are valid in a request line are
+     * allowed.
+     */
     private static final ScalarType<String> PATH_AND_QUERY = new ScalarType<>("path", text -> {
         if (REQUEST_PATH.matcher(text).matches()) {
             return text;
@@ -170,7 +179,7 @@ final class SettingsSchema {
             "Also serves the application over plain HTTP, on the port that otherwise redirects to HTTPS."
                     + " Off by default.");
 
-    /** The only key that an application adds to, instead of replacing it. */
+    /** The default filters. This is the only key that an application extends rather than overrides. */
     static final Key<List<Values>> FILTERS =
             Key.of("filters", FilterSchema.FILTERS, "Filters applied, in order, to the requests of all applications.");
 
@@ -191,7 +200,8 @@ final class SettingsSchema {
                     all -> all.balance() instanceof BalancePolicy.Sticky sticky ? sticky.cookie() : CookieSpec.DEFAULT,
                     Trait.NEEDS_CONNECTIONS),
             Setting.of(RolloutSchema.ROLLOUT, ApplicationSettings::rollout).withOwnKey(RolloutSchema.OWN_ROLLOUT),
-            // Only the load balancer next to the endpoints can check them.
+            // Health checks are not announced to parent load balancers, because only the load balancer that connects to
+            // the endpoints can check them.
             Setting.of(HEALTH, all -> all.health().check(), Trait.NOT_FOR_PARENTS, Trait.NEEDS_CONNECTIONS),
             Setting.of(MAX_EJECTED, all -> all.health().maxEjectedPercent()),
             Setting.of(RETRY_TIMEOUT, all -> all.health().retryTimeout(), Trait.NEEDS_CONNECTIONS),
@@ -246,7 +256,8 @@ final class SettingsSchema {
                     Phase.OBSERVE,
                     PlainHttp.WANTED::equals,
                     wanted -> wanted ? List.of(PlainHttp.WANTED) : List.of()),
-            // These filters must be applied only once on the way through a tree.
+            // The filter list is not announced to parent load balancers, which would apply the same filters to each
+            // request a second time.
             Setting.filter(
                             FILTERS,
                             Phase.PROCESS,
@@ -258,21 +269,21 @@ final class SettingsSchema {
                             Trait.NOT_FOR_PARENTS)
                     .withOwnKey(OWN_FILTERS));
 
-    /** As keys of {@code load-balancer-config}. */
+    /** The keys of the settings as they appear in {@code load-balancer-config}. */
     static final List<Key<?>> DEFAULTS = ALL.stream()
             .filter(setting -> !setting.traits().contains(Trait.NO_DEFAULT))
             .<Key<?>>map(Setting::key)
             .toList();
 
-    /** As keys of an application's settings that are merged with the defaults. */
+    /** The keys used to parse an application's settings after they are merged with the defaults. */
     static final List<Key<?>> MERGED = ALL.stream().<Key<?>>map(Setting::key).toList();
 
-    /** As keys of an application. */
+    /** The keys of the settings as they appear in an application. */
     static final List<Key<?>> OWN = ALL.stream().<Key<?>>map(Setting::ownKey).toList();
 
     private SettingsSchema() {}
 
-    /** The names of the keys with a trait. */
+    /** Returns the names of the keys that have the given trait. */
     static List<String> names(Trait trait) {
         return ALL.stream()
                 .filter(setting -> setting.traits().contains(trait))
@@ -287,7 +298,11 @@ final class SettingsSchema {
                 .noneMatch(filters -> filters.recognizes().test(filter));
     }
 
-    /** @param values read with {@link #MERGED}, without problems */
+    /**
+     * Converts parsed values to settings.
+     *
+     * @param values valid values parsed with {@link #MERGED}
+     */
     static ApplicationSettings toSettings(Values values) {
         List<FilterSpec> filters = ALL.stream()
                 .flatMap(setting -> setting.filters().stream())

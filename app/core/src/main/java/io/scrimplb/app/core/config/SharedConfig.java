@@ -15,13 +15,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What operators changed while the load balancers run: the documents of the shared configuration. Immutable.
+ * The parsed documents of the shared configuration, which hold the changes that operators make at run time. Immutable.
  *
- * @param defaults settings of all applications; they are laid over those of the file
- * @param applications by name
- * @param members states of members, by name. The name of a member is that of its machine, so it stays the same after a restart
- * @param staticBackends sorted by name. They replace those of the file with the same names
- * @param acmeEmail the address of somebody who has turned on automatic certificates
+ * @param defaults settings for all applications, which override the configuration file
+ * @param applications the overrides by application name
+ * @param members the administrative states by member name. A member is named after its machine, so the name survives
+ *     restarts
+ * @param staticBackends the static backends, sorted by name. They replace entries with the same name in the
+ *     configuration file
+ * @param acmeEmail the contact address, if an operator has enabled automatic certificates
  */
 public record SharedConfig(
         SettingsDocument defaults,
@@ -39,12 +41,12 @@ public record SharedConfig(
     }
 
     /**
-     * What an operator decided about an application.
+     * An operator's overrides for one application.
      *
-     * @param settings they are laid over what the application announces
-     * @param maintenance empty if it is open
-     * @param endpoints by address, as in {@link io.scrimplb.membership.AddressText}
-     * @param owner the tenant that may use this name; empty for none
+     * @param settings settings that override the announced settings
+     * @param maintenance empty unless the application has been put into maintenance
+     * @param endpoints the endpoint overrides, keyed by address in {@link io.scrimplb.membership.AddressText} format
+     * @param owner the tenant that may use this name, if any
      */
     public record ApplicationOverride(
             SettingsDocument settings,
@@ -58,35 +60,35 @@ public record SharedConfig(
             endpoints = Map.copyOf(endpoints);
         }
 
-        /** The maintenance at this moment; empty if the application is open. */
+        /** Returns the maintenance that is active at the given time, if any. */
         public Optional<MaintenanceSpec> maintenance(Instant now) {
             return maintenance.filter(spec -> spec.until().map(now::isBefore).orElse(true));
         }
 
-        /** What was decided about an endpoint; nothing by default. */
+        /** Returns the override for an endpoint, or an empty override if there is none. */
         public EndpointOverride endpoint(String address) {
             return endpoints.getOrDefault(address, EndpointOverride.NONE);
         }
     }
 
-    /** What was decided about an application; nothing by default. */
+    /** Returns the override for an application, or an empty override if there is none. */
     public ApplicationOverride application(String name) {
         return applications.getOrDefault(name, ApplicationOverride.NONE);
     }
 
-    /** The static backends that differ from those of an earlier configuration. */
+    /** Returns the changes to the static backends since an earlier configuration. */
     public Difference<ApplicationDefinition> staticBackendsSince(SharedConfig before) {
         return Difference.by(ApplicationDefinition::name, before.staticBackends, staticBackends);
     }
 
-    /** The tenants to which operators have given names, by name. */
+    /** Returns the tenants to which operators have assigned application names, keyed by name. */
     public Map<String, ApplicationOwner> owners() {
         Map<String, ApplicationOwner> owners = new HashMap<>();
         applications.forEach((name, application) -> application.owner().ifPresent(owner -> owners.put(name, owner)));
         return owners;
     }
 
-    /** The applications whose {@code health} an operator has set, as their members call them. */
+    /** Returns the unqualified names of the applications for which an operator has set {@code health}. */
     public Set<String> withHealthCheck() {
         return applications.entrySet().stream()
                 .filter(one -> one.getValue().settings().written().entries().containsKey(SettingsSchema.HEALTH.name()))
@@ -94,7 +96,7 @@ public record SharedConfig(
                 .collect(Collectors.toSet());
     }
 
-    /** The names of the applications that are closed for maintenance. */
+    /** Returns the names of the applications that are closed for maintenance. */
     public Set<String> closed(Instant now) {
         return applications.entrySet().stream()
                 .filter(application -> application.getValue().maintenance(now).isPresent())
@@ -103,10 +105,11 @@ public record SharedConfig(
     }
 
     /**
-     * The state of a member, for all its endpoints.
+     * Returns whether an operator has drained or disabled a member. The state applies to all of the member's endpoints,
+     * and may be stored under either of its two names.
      *
-     * @param host name of its machine
-     * @param handle name of this run of the member
+     * @param host the name of the member's machine
+     * @param handle the name that identifies the member's current process
      */
     public AdminState member(String host, String handle) {
         return members.getOrDefault(host, AdminState.ENABLED).or(members.getOrDefault(handle, AdminState.ENABLED));

@@ -32,12 +32,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Reads the documents of the shared configuration with the schema of the configuration file. Before a change counts, it must have no
- * problems. A newer load balancer may have written what this one does not know, so a configuration in force can have some: then the rest of
- * it applies. Not thread-safe.
+ * Parses the shared configuration documents using the schema of the configuration file. Not thread-safe.
+ *
+ * <p>An operator's change is rejected if this reader finds problems in it. Stored documents can nevertheless have
+ * problems, because a load balancer with a newer version may have written settings that this version does not know. The
+ * reader then reports the problems and returns the valid parts.
  */
 public final class SharedConfigReader {
-    // The only documents of the kind defaults.
+    // The only valid names for documents of the kind "defaults".
     private static final String ALL_APPLICATIONS = DocumentSchema.APPLICATIONS;
     private static final String ACME = "acme";
 
@@ -49,13 +51,13 @@ public final class SharedConfigReader {
     private Optional<String> acmeEmail;
 
     /**
-     * The content of all documents.
+     * The result of parsing all documents.
      *
-     * @param byDocument what is wrong, and is left out of the configuration
+     * @param byDocument the problems in each document; the affected parts are omitted from the configuration
      */
     public record Result(SharedConfig config, SortedMap<String, List<ConfigProblem>> byDocument) {
 
-        /** Of no documents. */
+        /** The result when there are no documents. */
         public static final Result EMPTY = new Result(SharedConfig.EMPTY, Collections.emptySortedMap());
 
         public List<ConfigProblem> problems() {
@@ -63,7 +65,11 @@ public final class SharedConfigReader {
         }
     }
 
-    /** @param earlier what the documents were before those that this reader gets */
+    /**
+     * Creates a reader that updates an earlier result.
+     *
+     * @param earlier the result to which document changes are applied
+     */
     public SharedConfigReader(Result earlier) {
         SharedConfig config = earlier.config();
         problems = new TreeMap<>(earlier.byDocument());
@@ -74,7 +80,11 @@ public final class SharedConfigReader {
         acmeEmail = config.acmeEmail();
     }
 
-    /** @param documents JSON objects by kind and name */
+    /**
+     * Parses a complete set of documents.
+     *
+     * @param documents JSON objects, keyed by kind and then by name
+     */
     public static Result read(Map<String, ? extends Map<String, String>> documents) {
         SharedConfigReader reader = new SharedConfigReader(Result.EMPTY);
         documents.forEach((kind, byName) -> byName.forEach((name, text) -> reader.put(kind, name, Optional.of(text))));
@@ -90,7 +100,7 @@ public final class SharedConfigReader {
         problems.remove(kind + "/" + name);
         switch (kind) {
             case DocumentSchema.APPLICATIONS -> {
-                // There may be thousands, so they are copied only for a change.
+                // There may be thousands of applications, so copy the map only on the first change.
                 applications = applications instanceof HashMap ? applications : new HashMap<>(applications);
                 applications.remove(name);
             }
@@ -106,7 +116,7 @@ public final class SharedConfigReader {
                 acmeEmail = name.equals(ACME) ? Optional.empty() : acmeEmail;
             }
             default -> {
-                // Nothing but its problem is known of such a document.
+                // A document of an unknown kind has no parsed settings to remove.
             }
         }
         text.ifPresent(content -> document(kind, name, content));
@@ -180,7 +190,7 @@ public final class SharedConfigReader {
         }
     }
 
-    /** No application can have another name, so the document would never apply. */
+    /** Reports a document name that is not a valid application name, because such a document would never apply. */
     private static void checkName(String name, Values values, ProblemList found) {
         if (ApplicationRules.isQualifiedName(name)) {
             if (values.find(DocumentSchema.OWNER).isPresent()) {
@@ -198,7 +208,7 @@ public final class SharedConfigReader {
         }
     }
 
-    /** The name of a static backend is that of its document, and need not be repeated. */
+    /** Sets the name of a static backend from its document name, so that the content need not repeat it. */
     private static ConfigNode named(String name, ConfigNode node, ProblemList found) {
         if (!(node instanceof Mapping mapping)) {
             return node;
@@ -238,7 +248,11 @@ public final class SharedConfigReader {
         return values.find(DocumentSchema.STATE).orElse(AdminState.ENABLED);
     }
 
-    /** @param faulty whether some value may be invalid */
+    /**
+     * Extracts the valid settings from a document.
+     *
+     * @param faulty whether the document may contain invalid values
+     */
     private static SettingsDocument settings(Values values, List<Key<?>> keys, boolean faulty) {
         Mapping written = values.written(keys);
         List<String> removed = values.find(FilterSchema.REMOVE_FILTERS).orElse(List.of());

@@ -16,14 +16,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The keys with which an application sleeps. They are never announced, and the admin API and the store do not know them. */
+/**
+ * Defines the keys for stopping an idle application. They are never announced, and neither the admin API nor the
+ * configuration store accepts them.
+ */
 final class SleepSchema {
     private static final String SERVICE = ".service";
 
-    /** As systemd.unit(5) allows, but never an option of systemctl or a pattern. */
+    /**
+     * Matches the unit names allowed by systemd.unit(5), except names that systemctl would treat as an option or
+     * pattern.
+     */
     private static final Pattern UNIT_NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_:.@\\\\-]{0,240}");
 
-    /** Units of other types, such as {@code poweroff.target}, are no applications. */
+    /** Matches units other than services, such as {@code poweroff.target}, which cannot be applications. */
     private static final Pattern OTHER_TYPE =
             Pattern.compile(".*\\.(target|socket|mount|automount|swap|path|timer|slice|scope|device)");
 
@@ -53,7 +59,10 @@ final class SleepSchema {
         return application.find(SLEEP_AFTER).map(after -> new SleepConfig(after, application.find(UNIT)));
     }
 
-    /** A container needs no unit, and cannot have one. */
+    /**
+     * Checks that {@code sleep-after} and {@code unit} are set together. Containers are exempt, because they cannot
+     * have a unit.
+     */
     static void check(Values application, ProblemList problems) {
         if (application.has(SLEEP_AFTER)
                 && application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol::usesTcp)
@@ -71,7 +80,10 @@ final class SleepSchema {
         }
     }
 
-    /** Checks an application of {@code application-config-dir}, whose author may not stop all that this process can. */
+    /**
+     * Checks that an application in {@code application-config-dir} refers only to an allowed unit. Its author may have
+     * fewer permissions than this process.
+     */
     static void checkAllowed(Values application, List<String> allowed, ProblemList problems) {
         application
                 .find(UNIT)

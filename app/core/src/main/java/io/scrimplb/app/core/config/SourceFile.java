@@ -17,7 +17,7 @@ import java.util.Optional;
 
 /** Reads a file as UTF-8 text, with a limit on its size. Reports errors as problems. */
 public final class SourceFile {
-    /** Far more than a configuration needs: a hundred applications take about 30 KiB. */
+    /** Maximum file size. This is ample, since a hundred applications take about 30 KiB. */
     public static final int MAX_BYTES = 1024 * 1024;
 
     private SourceFile() {}
@@ -28,12 +28,15 @@ public final class SourceFile {
         InputStream open(Path file) throws IOException;
     }
 
-    /** The text without a byte order mark. Empty if the file cannot be read, which is reported. */
+    /**
+     * Returns the file's text without any byte order mark. If the file cannot be read, reports a problem and returns
+     * empty.
+     */
     public static Optional<String> read(Path file, ValueOrigin origin, String path, ProblemList problems) {
         return read(file, Files::newInputStream, origin, path, problems);
     }
 
-    /** As {@link #read(Path, ValueOrigin, String, ProblemList)}, with another way to open the file. */
+    /** Like {@link #read(Path, ValueOrigin, String, ProblemList)}, but opens the file with {@code opener}. */
     public static Optional<String> read(
             Path file, Opener opener, ValueOrigin origin, String path, ProblemList problems) {
         try (InputStream in = opener.open(file)) {
@@ -61,7 +64,9 @@ public final class SourceFile {
         return "is larger than " + maxBytes / 1024 + " KiB; check that it is the right file";
     }
 
-    /** Why a file could not be read and what to do about it, without the name of the file. */
+    /**
+     * Returns a message that explains why a file could not be read and how to fix it. The message omits the file name.
+     */
     public static String reason(Path file, IOException failed) {
         if (failed instanceof NoSuchFileException) {
             return "no such file; check the path (relative paths start at the working directory)";

@@ -6,22 +6,26 @@ import io.scrimplb.proxy.transport.MemoryBudget;
 import java.util.List;
 import java.util.Optional;
 
-/** How many static backends fit into the heap of this process. All or none are used: without one, its paths could fall to another. */
+/**
+ * Limits the number of static backends to what fits in this process's heap. A configuration with too many is rejected
+ * entirely. Dropping only the excess backends would be unsafe, because their requests could then match another
+ * application's routes.
+ */
 public final class StaticBackendLimit {
 
-    /** One with a domain and an address, after its first requests. */
+    /** Heap used by a static backend with one domain and one address, after it has served its first requests. */
     private static final int BYTES = 12_000;
 
-    /** The kind of the documents that count. */
+    /** The kind of document that counts towards the limit. */
     public static final String KIND = DocumentSchema.STATIC_BACKENDS;
 
-    /** In whole hundreds. */
+    /** Maximum number of static backends, rounded down to a multiple of 100. */
     public static final int MAX =
             (int) (MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / BYTES / 100 * 100);
 
     private StaticBackendLimit() {}
 
-    /** What is wrong with so many, and what helps; empty if they fit. */
+    /** Returns an error message with a suggested fix if the count exceeds the limit. */
     public static Optional<String> refusal(long count) {
         return count <= MAX
                 ? Optional.empty()
@@ -30,7 +34,11 @@ public final class StaticBackendLimit {
                                 + MAX + "; raise limits.memory and restart it, or remove some");
     }
 
-    /** @throws ConfigException if those of the configuration file do not fit */
+    /**
+     * Checks the number of static backends in the configuration file.
+     *
+     * @throws ConfigException if it exceeds the limit
+     */
     public static void check(LoadedConfig loaded) throws ConfigException {
         Optional<String> refusal =
                 refusal(loaded.config().loadBalancer().staticBackends().size());

@@ -33,7 +33,11 @@ public final class Substitution {
     private final Set<ValueOrigin> replaced = new HashSet<>();
     private int failures;
 
-    /** @param secretPaths tells by its full name whether a key is a secret, so that no message shows its value */
+    /**
+     * Creates a substitution.
+     *
+     * @param secretPaths tests by full name whether a key holds a secret, whose value must not appear in messages
+     */
     public Substitution(Map<String, String> environment, Predicate<String> secretPaths, ProblemList problems) {
         this(Optional.of(environment), secretPaths, problems);
     }
@@ -45,17 +49,20 @@ public final class Substitution {
         this.problems = problems;
     }
 
-    /** For a file whose authors may not be allowed to read the environment. Every variable is an error. */
+    /**
+     * Creates a substitution that reports every variable as an error, for files whose authors must not read the
+     * environment.
+     */
     public static Substitution withoutEnvironment(ProblemList problems) {
         return new Substitution(Optional.empty(), path -> false, problems);
     }
 
-    /** The variables that were referenced so far. */
+    /** Returns the names of the variables referenced so far. */
     public Set<String> referenced() {
         return referenced;
     }
 
-    /** The places of values that contain a variable. */
+    /** Returns the locations of the values in which a variable was substituted. */
     public Set<ValueOrigin> replaced() {
         return replaced;
     }

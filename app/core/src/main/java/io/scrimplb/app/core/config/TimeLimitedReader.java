@@ -12,27 +12,38 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Reads files, or looks up names, with a time limit. Opening a pipe blocks until somebody writes to it, and Java cannot open a file without
- * blocking. Checking first does not help, because a pipe may replace the file after the check. So each file is read on
- * its own thread, which is abandoned if it takes too long.
+ * Reads files, or looks up names, with a time limit. Each operation runs on its own thread, which is abandoned if it
+ * takes too long.
+ *
+ * <p>This protects against named pipes: opening one blocks until somebody writes to it, and Java has no non-blocking
+ * open. Checking the file type first is not enough, because a pipe may replace the file after the check.
  */
 public final class TimeLimitedReader {
-    /** Used for all files. Even on a network file system, a small file takes only milliseconds. */
+    /**
+     * The shared instance for reading files. Its time limit is generous: even on a network file system, a small file
+     * takes only milliseconds.
+     */
     public static final TimeLimitedReader FILES = new TimeLimitedReader(Duration.ofSeconds(5), 16);
 
     private final Duration limit;
     private final Semaphore threads;
 
     /**
-     * @param limit time limit for one file
-     * @param threads limit for files read at the same time, including the ones that are stuck
+     * Creates a reader.
+     *
+     * @param limit the timeout for one read
+     * @param threads the maximum number of concurrent reads, including stuck reads
      */
     public TimeLimitedReader(Duration limit, int threads) {
         this.limit = limit;
         this.threads = new Semaphore(threads);
     }
 
-    /** @throws IOException if the task throws it, or if it takes too long */
+    /**
+     * Runs the task on its own thread and returns the result.
+     *
+     * @throws IOException if the task throws it or times out
+     */
     public <T> T read(Callable<T> reading) throws IOException {
         if (!threads.tryAcquire()) {
             throw new IOException(

@@ -7,7 +7,10 @@ import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import java.time.Duration;
 
-/** The timeouts towards endpoints. The load balancer has them among its {@code timeouts}, and an application can replace them. */
+/**
+ * Defines the timeouts for connections to endpoints. They are part of the load balancer's {@code timeouts}, and
+ * applications can override them.
+ */
 final class TimeoutSchema {
 
     static final ScalarType<Duration> TIMEOUT = ScalarTypes.duration(Duration.ofMillis(100), Duration.ofDays(1));

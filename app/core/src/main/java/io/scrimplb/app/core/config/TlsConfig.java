@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * TLS towards clients.
+ * The TLS settings for client connections.
  *
- * @param certificates certificates in files; the first one is the default
+ * @param certificates the certificate files; the first is the default
  * @param ordering whether and where certificates are ordered automatically
  * @param stateDirectory where ordered certificates are stored; empty for the default
- * @param redirect port that redirects to https
- * @param plainPorts listen ports with plain HTTP even if there are certificates
- * @param http2 whether clients may use HTTP/2, with TLS or without
- * @param http3 whether clients may use HTTP/3 at the ports with TLS
+ * @param redirect the port that redirects to https
+ * @param plainPorts the listen ports that use plain HTTP even if there are certificates
+ * @param http2 whether clients may use HTTP/2, with or without TLS
+ * @param http3 whether clients may use HTTP/3 on TLS ports
  */
 public record TlsConfig(
         List<Certificate> certificates,
@@ -29,7 +29,7 @@ public record TlsConfig(
         plainPorts = List.copyOf(plainPorts);
     }
 
-    /** Whether there are certificates or they are ordered. Listeners then use TLS. */
+    /** Returns whether listeners use TLS, which is the case if certificates are configured or ordered automatically. */
     public boolean on() {
         return !certificates.isEmpty() || ordersCertificates();
     }
@@ -38,7 +38,10 @@ public record TlsConfig(
         return ordering.email().isPresent();
     }
 
-    /** A copy that orders certificates if the document {@code defaults/acme} says so. */
+    /**
+     * Returns this configuration with automatic certificates turned on, if {@code defaults/acme} in the shared
+     * configuration enables them.
+     */
     public TlsConfig with(SharedConfig shared) {
         if (shared.acmeEmail().isEmpty()) {
             return this;
@@ -47,21 +50,21 @@ public record TlsConfig(
         return new TlsConfig(certificates, on, stateDirectory, redirect, plainPorts, http2, http3);
     }
 
-    /** A copy with the ordering and the state directory of another configuration. */
+    /** Returns a copy with the certificate ordering and state directory of {@code other}. */
     public TlsConfig withOrderingOf(TlsConfig other) {
         return new TlsConfig(certificates, other.ordering, other.stateDirectory, redirect, plainPorts, http2, http3);
     }
 
-    /** Directory for everything that has to survive a restart. */
+    /** Returns the directory for all state that must survive a restart. */
     public Path statePath() {
         return stateDirectory.orElseGet(StateDirectory::usual);
     }
 
     /**
-     * What all modules may know about automatic certificates.
+     * The settings for automatic certificates that are visible to all modules.
      *
-     * @param email the contact address for the certificate authority; empty while no certificates are ordered
-     * @param authorityHost empty for Let's Encrypt
+     * @param email the contact address given to the CA; empty if no certificates are ordered
+     * @param authorityHost the CA's host name; empty for Let's Encrypt
      */
     public record Ordering(Optional<String> email, Optional<String> authorityHost) {
         static final Ordering OFF = new Ordering(Optional.empty(), Optional.empty());
@@ -75,7 +78,7 @@ public record TlsConfig(
     public record Redirect(Way way, int port) {
         /** Port 80, or 8080 if this user may not bind port 80. */
         public static final Redirect DEFAULT = new Redirect(Way.DEFAULT, 0);
-        /** No such port. */
+        /** Disables the redirect port. */
         public static final Redirect OFF = new Redirect(Way.OFF, 0);
 
         /** How the port was chosen. */

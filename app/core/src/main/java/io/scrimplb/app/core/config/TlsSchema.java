@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The keys of {@code load-balancer-config} for TLS towards clients, and the checks that they fit together. The parameter {@code balancer} is
- * always the values of that object.
+ * Defines and checks the keys of {@code load-balancer-config} for TLS on client connections. In all methods, {@code
+ * balancer} holds the values of that object.
  */
 public final class TlsSchema {
     private static final int HTTP_PORT = 80;
@@ -84,12 +84,15 @@ public final class TlsSchema {
                     "Set it to true to agree to the CA's terms. Required to order certificates.")
             .defaultsTo("false");
 
-    /** The document {@code defaults/acme}, which turns automatic certificates on. The module that orders them has the same keys in the file. */
+    /**
+     * The type of the document {@code defaults/acme}, which enables automatic certificates. The ACME module uses the
+     * same keys in the configuration file.
+     */
     static final ObjectType ACCOUNT = ObjectType.optional(ACCOUNT_EMAIL, ACCOUNT_TERMS);
 
     private TlsSchema() {}
 
-    /** Returns the keys, with those of the sections that provide certificates. */
+    /** Returns the TLS keys, including the keys of the sections that provide certificates. */
     static List<Key<?>> keysWith(List<Key<?>> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(TLS_CHAIN, TLS_KEY, CERTIFICATES));
         keys.addAll(sections);
@@ -117,9 +120,12 @@ public final class TlsSchema {
         }
     }
 
-    /** Reports the ports that do not work with TLS. For a section that turns TLS on by ordering certificates. */
+    /**
+     * Reports port settings that conflict with TLS. A feature module calls this method when its configuration turns on
+     * automatic certificates, and therefore TLS.
+     */
     public static void checkPortsForOrdering(Values balancer, ProblemList problems) {
-        // With certificate files, the common checks have reported the problem already.
+        // If certificate files are configured, check() has already run this test, so avoid reporting the problem twice.
         if (!hasCertificateFiles(balancer)) {
             checkRedirectTarget(balancer, problems);
         }
@@ -158,7 +164,10 @@ public final class TlsSchema {
         return balancer.has(TLS_CHAIN) || balancer.is(CERTIFICATES, list -> !list.isEmpty());
     }
 
-    /** Whether the redirect port or a static backend answers plain HTTP. Announced applications do not count, because they come and go. */
+    /**
+     * Returns whether the configuration guarantees a plain HTTP port, either the HTTPS redirect port or a static
+     * backend's. Ports of announced applications do not count, because those applications may disappear.
+     */
     public static boolean answersPlainHttp(Values balancer) {
         return redirects(balancer)
                 || balancer.find(LoadBalancerSchema.STATIC_BACKENDS).orElse(List.of()).stream()
@@ -175,7 +184,11 @@ public final class TlsSchema {
         return balancer.find(PLAIN_PORTS).orElse(List.of()).contains(port);
     }
 
-    /** @param sections the records of the feature modules */
+    /**
+     * Converts the values to a TLS configuration.
+     *
+     * @param sections the configuration records of the feature modules
+     */
     static TlsConfig toConfig(Values balancer, List<Record> sections) {
         List<TlsConfig.Certificate> certificates = new ArrayList<>();
         if (balancer.has(TLS_CHAIN)) {

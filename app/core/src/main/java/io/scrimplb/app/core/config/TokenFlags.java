@@ -19,13 +19,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Parses the flags of {@code scrimp token create}, which limit what a token allows. All methods throw an
- * {@link IllegalArgumentException} with one line if the text is invalid.
+ * Parses the flags of {@code scrimp token create}, which restrict a token. For invalid input, all methods throw an
+ * {@link IllegalArgumentException} with a one-line message.
  */
 public final class TokenFlags {
     /** Allows all domains. */
     public static final List<String> ANY_DOMAIN = List.of();
-    /** Allows all ports. The range is explicit so that the member differs from one that has the secret. */
+    /**
+     * The port list of a token that allows all ports. It must not be empty: empty restrictions identify a member that
+     * has the cluster secret, which is trusted more than a token holder.
+     */
     public static final List<PortRange> ANY_PORT = List.of(PortRange.ALL);
 
     private static final ScalarType<Duration> TTL =
@@ -66,7 +69,7 @@ public final class TokenFlags {
         return List.copyOf(addresses);
     }
 
-    /** The limits of a token, from the texts of those flags that are given. */
+    /** Returns the domains, ports and addresses that a token permits, given the values of the corresponding flags. */
     public static Claims claims(Optional<String> domains, Optional<String> ports, Optional<String> addresses) {
         return new Claims(
                 domains.map(TokenFlags::domains).orElse(ANY_DOMAIN),
@@ -103,7 +106,10 @@ public final class TokenFlags {
         return parse(TTL, text);
     }
 
-    /** Refuses an empty text: it may come from a shell variable that is not set, and must not allow everything. */
+    /**
+     * Splits a comma-separated list. Empty input is rejected, because it may come from an unset shell variable and must
+     * not mean "allow everything".
+     */
     private static List<String> elements(String text) {
         return elements(text, "; omit the flag to allow all");
     }

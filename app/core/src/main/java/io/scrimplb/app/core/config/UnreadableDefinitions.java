@@ -24,13 +24,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Extracts names, domains and paths from invalid application definitions, so that their routes can be closed instead of
- * falling to another application.
+ * Extracts names, domains and paths from invalid application definitions. The load balancer blocks those routes, so
+ * that their requests do not reach another application.
  *
  * <p>The text does not need correct syntax: quotes are ignored, brackets and colons may be missing, and keys may be
- * misspelt. Anything unrecognisable is skipped, so a text without a recognisable domain or path closes nothing. If a
- * path is found and the skipped text may have contained a domain, the result includes
- * {@link Application#UNKNOWN_DOMAIN}.
+ * misspelt. Anything unrecognisable is skipped. A text without a recognisable domain or path blocks nothing.
+ *
+ * <p>Sometimes a path is recognised, but its domain may have been in the skipped text. The result then includes {@link
+ * Application#UNKNOWN_DOMAIN}.
  */
 public final class UnreadableDefinitions {
     private static final Pattern TOKEN =
@@ -68,7 +69,7 @@ public final class UnreadableDefinitions {
             .flatMap(names -> names)
             .toList();
 
-    /** The domains and paths below these keys belong to a filter. */
+    /** The keys of filter conditions. Domains and paths nested under these keys are not routes of the application. */
     private static final Set<String> CONDITIONS = Set.of("when", "unless");
 
     /**
@@ -101,11 +102,12 @@ public final class UnreadableDefinitions {
     }
 
     /**
-     * Reads a document with one application or a list of them.
+     * Extracts the routes from a document that defines one or more applications.
      *
-     * @param yaml whether the indentation matters
-     * @param defaultName for applications without a valid name
-     * @return {@linkplain ApplicationDefinition#closed closed} applications, each with at least one domain or path
+     * @param yaml whether the text is YAML, in which indentation matters
+     * @param defaultName the name to use if an application has no valid name
+     * @return {@linkplain ApplicationDefinition#closed placeholder applications} that block the routes. Each has at
+     *     least one domain or path
      */
     public static List<ApplicationDefinition> in(String text, boolean yaml, String defaultName) {
         UnreadableDefinitions reader = new UnreadableDefinitions(defaultName);
@@ -145,7 +147,8 @@ public final class UnreadableDefinitions {
                 firstInLine = true;
             } else if (matcher.group("comment") == null) {
                 if (yaml && firstInLine) {
-                    // The dashes of a list may be in the column of its key.
+                    // Treat a list dash as indented one column further, because YAML lets it line up with its parent
+                    // key.
                     int inside = token.equals("-") ? column + 1 : column;
                     levels.removeIf(level -> level.column() >= inside);
                 }
@@ -163,7 +166,7 @@ public final class UnreadableDefinitions {
 
     private void beginKey(String key, int column, boolean yaml) {
         if (!yaml) {
-            // The comma before it may be missing.
+            // End the previous key here, in case the comma after its value is missing.
             endKey();
         }
         String meaning = "";
@@ -173,7 +176,8 @@ public final class UnreadableDefinitions {
             mayHaveDomain |= meaning.isEmpty();
         } else if (Set.of(DOMAINS, PATHS, LISTEN_PORT).contains(key)
                 && levels.stream().noneMatch(level -> CONDITIONS.contains(level.token()))) {
-            // This key only appears to be nested, because a bracket is missing or the indentation is wrong.
+            // Treat this nested key as a top-level key. The nesting probably comes from a missing bracket or wrong
+            // indentation.
             meaning = key;
         }
         if (key.equals(NAME) && meaning.equals(NAME) && name.isPresent()) {
@@ -205,7 +209,8 @@ public final class UnreadableDefinitions {
             case "[" -> push(new Level(token, inner.column(), inner.meaning()));
             case "}", "]" -> endBracket(token.equals("}") ? "{" : "[");
             case "," -> {
-                // Outside of brackets, it separates the values of one key.
+                // A comma ends the current key only inside brackets. Elsewhere it separates values, as in "paths: /a,
+                // /b".
                 if (!levels.stream().allMatch(Level::isKey)) {
                     endKey();
                 }
@@ -233,7 +238,7 @@ public final class UnreadableDefinitions {
             case "protocol" -> protocol = protocol.or(() -> parse(ApplicationSchema.PROTOCOL_NAME, value));
             case PATHS -> takePath(value);
             case DOMAINS -> {
-                // It may be written as a URL, or have a port or the punctuation of another syntax around it.
+                // Extract the bare domain by stripping any URL scheme, path, port and surrounding punctuation.
                 String[] parts = value.replaceFirst("^[a-z]+://", "").split("/", 2);
                 String host = parts[0].replaceFirst("[:@][0-9]*$", "");
                 List<String> valid = Stream.of(host.split("[^\\p{L}\\p{N}*._-]+", -1))
@@ -280,7 +285,7 @@ public final class UnreadableDefinitions {
         protocol = Optional.empty();
     }
 
-    /** A word without a dot may be only a piece of a domain. */
+    /** Returns whether a word looks like a complete domain. A word without a dot may be only a fragment. */
     private static boolean isWholeDomain(String domain) {
         return domain.contains(".") || domain.equals("localhost");
     }

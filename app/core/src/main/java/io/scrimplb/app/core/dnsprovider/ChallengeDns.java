@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the place for the TXT record of an ACME challenge (RFC 8555, 8.4), writes it, and waits until the authority can see it. Blocks for
- * minutes. The message of each exception is one line without secrets. Thread-safe.
+ * Locates and creates the TXT record for an ACME challenge (RFC 8555, 8.4), and waits until the CA can see it. Methods
+ * may block for minutes. Exception messages are single lines without secrets. Thread-safe.
  */
 public final class ChallengeDns {
     private static final Logger log = LoggerFactory.getLogger(ChallengeDns.class);
@@ -28,27 +28,34 @@ public final class ChallengeDns {
     private static final Duration LOOKUP_LIMIT = Duration.ofMinutes(1);
     private static final Duration PROVIDER_LIMIT = Duration.ofMinutes(5);
 
-    /** The name servers of the cluster need a second. If they take longer, the name is not delegated to them. */
+    /**
+     * How long to wait for a challenge record to appear when the cluster's own name servers serve it. That normally
+     * takes about a second, so a timeout means that the name is not delegated to those servers.
+     */
     private static final Duration BUILT_IN_LIMIT = Duration.ofMinutes(1);
 
     private static final Duration PAUSE = Duration.ofSeconds(2);
 
-    /** Many machines may share the address of a name server (anycast). The authority asks other ones than this load balancer. */
+    /**
+     * Extra wait after the record becomes visible. With anycast, the CA may reach different name server instances than
+     * this load balancer does.
+     */
     private static final Duration SPREADING = Duration.ofSeconds(5);
 
     private static final int MAX_ALIASES = 8;
     private static final int MAX_NAME_SERVERS = 13;
 
     /**
-     * Where the records of DNS-01 are created.
+     * Specifies where DNS-01 records are created.
      *
-     * @param provider empty for the name servers of this cluster
-     * @param zone the zone of all records below this name; the zones of other records are looked up
-     * @param resolvers empty for those of the system
+     * @param provider the DNS provider, or empty for the cluster's own name servers
+     * @param zone a zone that is used for every record whose name lies within it. For other records, the zone is looked
+     *     up
+     * @param resolvers the resolvers to query, or empty for the system resolvers
      */
     public record Settings(Optional<DnsProvider> provider, Optional<String> zone, List<HostPort> resolvers) {}
 
-    /** Time, which tests simulate. */
+    /** A clock that tests can replace. */
     interface Time {
         default long nanos() {
             return System.nanoTime();
@@ -65,7 +72,11 @@ public final class ChallengeDns {
     private final DnsLookups lookups;
     private final Time time;
 
-    /** @param ownServers the name servers of this cluster; not called before the first challenge */
+    /**
+     * Creates an instance from the settings.
+     *
+     * @param ownServers supplies the cluster's own name servers; not called before the first challenge
+     */
     public static ChallengeDns of(Settings config, Supplier<TxtStore> ownServers) {
         Optional<TxtStore> provider = config.provider().map(ProviderStore::open);
         Supplier<List<HostPort>> resolvers = () ->
@@ -88,9 +99,10 @@ public final class ChallengeDns {
     }
 
     /**
-     * Follows the CNAME records of a name, and finds the zone of the last one.
+     * Follows the CNAME chain of a name and finds the zone of the final target.
      *
-     * @param permitted the names that a CNAME may lead to. Whoever owns the domain chooses them, and may be a tenant
+     * @param permitted tests whether a CNAME target is allowed. The target is chosen by the domain's owner, who may be
+     *     a tenant
      */
     public TxtRecord locate(String name, String value, Predicate<String> permitted) throws IOException {
         long start = time.nanos();
@@ -110,7 +122,11 @@ public final class ChallengeDns {
         return new TxtRecord(zoneOf(target, start), target, value);
     }
 
-    /** Ignores the CNAME of a wildcard if a provider can write the name itself, because that record then takes precedence. */
+    /**
+     * Returns the CNAME target of a name, or empty if there is no CNAME to follow. With an external DNS provider, a
+     * wildcard CNAME is not followed. A TXT record is about to be created for the exact name, and that record will
+     * override the wildcard.
+     */
     private Optional<String> aliasOf(String name) throws IOException {
         Optional<String> alias = lookups.alias(name);
         String wildcard = "*" + name.substring(name.indexOf('.'));
@@ -132,7 +148,7 @@ public final class ChallengeDns {
         throw new IOException("no zone in DNS contains " + name + "; check the name, or set acme.dns.resolvers");
     }
 
-    /** One change at a time, because a provider may lock the zone meanwhile. */
+    /** Creates the record. Changes are serialized, because a provider may lock the zone during a change. */
     public synchronized void add(TxtRecord record) throws IOException {
         try {
             store.get().add(record);
@@ -143,7 +159,7 @@ public final class ChallengeDns {
         }
     }
 
-    /** Tries twice, because nobody else would remove the record. */
+    /** Deletes the record. A failure is retried once, because nothing else would clean the record up. */
     public void remove(TxtRecord record) throws IOException, InterruptedException {
         try {
             removeOnce(record);
@@ -158,8 +174,10 @@ public final class ChallengeDns {
     }
 
     /**
-     * Waits until each name server of the zone has the record. Skips those that have never answered: a firewall or NAT may hide them
-     * from this machine only. If that leaves none, the resolvers are asked.
+     * Waits until every name server of the zone has the record.
+     *
+     * <p>A name server that has never responded is skipped, because a firewall or NAT may hide it from this machine. If
+     * none responds, the record is looked up through the recursive resolvers instead.
      */
     public void await(TxtRecord record) throws IOException, InterruptedException {
         long start = time.nanos();

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.util.List;
 
-/** The DNS records of Cloudflare's API v4, as in developers.cloudflare.com/api, "DNS Records" and "Zones". */
+/** Manages DNS records through Cloudflare's API v4. See "DNS Records" and "Zones" at developers.cloudflare.com/api. */
 record CloudflareStore(JsonApi api) implements RecordListStore {
     /** The TTL "automatic", the only one that a proxied record can have. */
     private static final long AUTOMATIC = 1;
@@ -19,7 +19,8 @@ record CloudflareStore(JsonApi api) implements RecordListStore {
         String records = "/zones/" + zoneId(zone) + "/dns_records";
         List<JsonNode> all = named(records + "?name=" + name + "&per_page=200", name);
         boolean text = type.equals("TXT");
-        // A name behind Cloudflare's proxy stays there. Otherwise a change would reveal the load balancers.
+        // If the name's traffic goes through Cloudflare's proxy, new records must use the proxy too. Otherwise DNS
+        // would reveal the load balancers' real addresses.
         boolean proxied =
                 !text && all.stream().anyMatch(record -> record.path("proxied").asBoolean());
         List<Entry> entries = all.stream()

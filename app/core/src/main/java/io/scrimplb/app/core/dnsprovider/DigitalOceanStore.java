@@ -3,7 +3,10 @@ package io.scrimplb.app.core.dnsprovider;
 import java.io.IOException;
 import java.util.List;
 
-/** The domain records of DigitalOcean's API v2, as in github.com/digitalocean/openapi, {@code specification/resources/domains}. */
+/**
+ * Manages DNS records through DigitalOcean's API v2. See {@code specification/resources/domains} in
+ * github.com/digitalocean/openapi.
+ */
 record DigitalOceanStore(JsonApi api) implements RecordListStore {
     @Override
     public long minTtlSeconds() {
@@ -13,7 +16,7 @@ record DigitalOceanStore(JsonApi api) implements RecordListStore {
     @Override
     public Listing list(String zone, String name, String type, long ttlSeconds) throws IOException {
         String records = "/domains/" + zone + "/records";
-        // The filter takes the full name, but records have the relative one.
+        // The query filter takes the full name, but the returned records have relative names.
         String relative = RecordStore.relativeName(name, zone);
         List<Entry> entries = api.list(records + "?type=" + type + "&name=" + name + "&per_page=200", "domain_records")
                 .valueStream()

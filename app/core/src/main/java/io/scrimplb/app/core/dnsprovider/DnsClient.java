@@ -15,8 +15,9 @@ import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 
 /**
- * Sends one message to a name server, and blocks for some seconds at most. The resolver of dnsjava is not used, because it keeps a thread and
- * a shutdown hook for the life of the process.
+ * Sends one message to a name server and waits up to a few seconds for the response.
+ *
+ * <p>This class replaces dnsjava's resolver, which would keep a thread and a shutdown hook for the life of the process.
  */
 final class DnsClient {
     private static final int UDP_TIMEOUT_MILLIS = 2_000;
@@ -27,7 +28,7 @@ final class DnsClient {
 
     private DnsClient() {}
 
-    /** Asks by UDP, and by TCP if the response is lost or cut off. */
+    /** Sends a query over UDP, and retries over TCP if the response is lost or truncated. */
     static Message ask(InetSocketAddress server, Message query) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("interrupted");
@@ -72,7 +73,10 @@ final class DnsClient {
         }
     }
 
-    /** One deadline for all reads, so that a server that sends byte by byte cannot hold the caller. */
+    /**
+     * Reads exactly {@code length} bytes. All reads share one deadline, so that a server cannot stall the caller by
+     * trickling bytes.
+     */
     private static byte[] read(Socket socket, int length, long deadlineNanos) throws IOException {
         byte[] bytes = new byte[length];
         for (int at = 0; at < length; ) {

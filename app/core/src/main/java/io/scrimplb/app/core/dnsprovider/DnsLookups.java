@@ -26,25 +26,27 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.TXTRecord;
 import org.xbill.DNS.Type;
 
-/** The questions that a DNS challenge asks. Names are in lower case, without a dot at the end. Blocks. Thread-safe. */
+/**
+ * The blocking DNS lookups needed for a DNS challenge. Names are in lower case and have no trailing dot. Thread-safe.
+ */
 final class DnsLookups {
     private static final int DNS_PORT = 53;
 
-    /** The owner of a domain chooses these names, and they become parts of URLs. */
+    /** Validates CNAME targets, which are controlled by the domain's owner and end up in URLs. */
     private static final Pattern PLAIN_NAME = Pattern.compile("[a-z0-9_-]+(\\.[a-z0-9_-]+)+");
 
     private static final int MAX_ADDRESSES_OF_A_SERVER = 4;
 
-    /** Sends a query, as {@link DnsClient#ask}. */
+    /** Sends a query, like {@link DnsClient#ask}. */
     interface Transport {
         Message ask(InetSocketAddress server, Message query) throws IOException;
     }
 
-    /** What a name server says about a value. */
+    /** The result of querying a name server for a TXT value. */
     enum Answer {
         PRESENT,
         ABSENT,
-        /** The server cannot be reached from here, or does not speak for the zone. */
+        /** The server is unreachable from this machine or is not authoritative for the zone. */
         NONE
     }
 
@@ -56,7 +58,10 @@ final class DnsLookups {
         this.transport = transport;
     }
 
-    /** The resolvers that a file in the format of {@code /etc/resolv.conf} names. Without any, the one on this machine. */
+    /**
+     * Returns the resolvers listed in a file in {@code /etc/resolv.conf} format, or the local resolver if none are
+     * listed.
+     */
     static List<HostPort> resolversIn(Path file) {
         List<HostPort> named;
         try {
@@ -71,7 +76,7 @@ final class DnsLookups {
         return named.isEmpty() ? List.of(new HostPort("127.0.0.1", DNS_PORT)) : named;
     }
 
-    /** The name to which a CNAME record of this name leads. */
+    /** Returns the target of the name's CNAME record, if it has one. */
     Optional<String> alias(String name) throws IOException {
         Optional<String> target = owned(name, Type.CNAME).stream()
                 .map(record -> text(((CNAMERecord) record).getTarget()))
@@ -82,7 +87,7 @@ final class DnsLookups {
         return target;
     }
 
-    /** Whether a zone begins at this name. */
+    /** Returns whether the name is the apex of a zone. */
     boolean isZone(String name) throws IOException {
         return !owned(name, Type.SOA).isEmpty();
     }
@@ -94,7 +99,7 @@ final class DnsLookups {
                 .toList();
     }
 
-    /** Asks an authoritative server. Tries its addresses until one answers. */
+    /** Queries an authoritative server for the record, trying each of its addresses until one responds. */
     Answer atNameServer(String server, TxtRecord record) {
         for (int type : new int[] {Type.A, Type.AAAA}) {
             for (InetAddress address : addresses(server, type)) {
@@ -113,7 +118,7 @@ final class DnsLookups {
         return Answer.NONE;
     }
 
-    /** Whether the resolvers see a value. They may remember for a while that there was none. */
+    /** Returns whether the resolvers see the record. They may have cached a negative response. */
     boolean atResolvers(TxtRecord record) {
         try {
             return contains(resolve(record.name(), Type.TXT), record);
@@ -140,7 +145,7 @@ final class DnsLookups {
                         record instanceof TXTRecord txt && txt.getStrings().contains(wanted.value()));
     }
 
-    /** The records of the name itself, and not those that a CNAME leads to. */
+    /** Returns the records of the name itself, excluding records reached through a CNAME. */
     private List<Record> owned(String name, int type) throws IOException {
         return resolve(name, type).getSection(Section.ANSWER).stream()
                 .filter(record ->

@@ -9,8 +9,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The RRSets of zones in Hetzner's Cloud API, as in docs.hetzner.cloud/reference/cloud, "Zone RRSets" and "Zone RRSet Actions". Not the
- * older API at dns.hetzner.com. A change starts an action, which ends later.
+ * Manages DNS records through Hetzner's Cloud API, not the older API at dns.hetzner.com. Each change starts an
+ * asynchronous action. See "Zone RRSets" and "Zone RRSet Actions" at docs.hetzner.cloud/reference/cloud.
  */
 record HetznerStore(JsonApi api) implements ProviderStore {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -53,7 +53,8 @@ record HetznerStore(JsonApi api) implements ProviderStore {
     public void add(TxtRecord record) throws IOException {
         JsonNode present = find(record.zone(), record.name(), "TXT");
         if (!contains(present, record)) {
-            // The action creates a missing set. It refuses a TTL that differs from that of an existing one.
+            // Send a TTL only if the record set does not exist yet, in which case add_records creates it. For an
+            // existing set, Hetzner would reject a different TTL.
             ObjectNode body = records(record);
             act(
                     "POST",
@@ -65,12 +66,12 @@ record HetznerStore(JsonApi api) implements ProviderStore {
     @Override
     public void remove(TxtRecord record) throws IOException {
         if (contains(find(record.zone(), record.name(), "TXT"), record)) {
-            // The action deletes a set that becomes empty.
+            // If this is the last record, Hetzner also deletes the empty record set.
             act("POST", actions(record) + "remove_records", records(record));
         }
     }
 
-    /** A missing node if there is no such set. */
+    /** Returns the RRSet, or a missing node if it does not exist. */
     private JsonNode find(String zone, String name, String type) throws IOException {
         return api.list(
                         "/zones/" + zone + "/rrsets?name=" + RecordStore.relativeName(name, zone) + "&type=" + type,

@@ -11,11 +11,14 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import org.jspecify.annotations.Nullable;
 
-/** The API of a provider: JSON over HTTP, with a bearer token. Limits the time and the size of responses, and follows no redirect. */
+/**
+ * A client for a provider's JSON API with bearer token authentication. It limits response time and size, and does not
+ * follow redirects.
+ */
 public final class JsonApi {
     private static final int MAX_QUOTED_CHARACTERS = 200;
 
-    /** A response with another status than 2xx. */
+    /** Thrown for a response whose status is not 2xx. */
     public static final class StatusException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -36,7 +39,11 @@ public final class JsonApi {
     private final URI base;
     private final String token;
 
-    /** @param token empty for none */
+    /**
+     * Creates a client.
+     *
+     * @param token the bearer token, or an empty string to send none
+     */
     public JsonApi(URI base, String token) {
         this.base = base;
         this.token = token;
@@ -47,8 +54,10 @@ public final class JsonApi {
     }
 
     /**
-     * @param path empty for the base as it was given
-     * @return a missing node if the response is empty
+     * Sends a request.
+     *
+     * @param path the path to append to the base URL; empty to use the base URL unchanged
+     * @return the parsed response, or a missing node if it is empty
      * @throws IOException unless the status is 2xx
      */
     public JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
@@ -80,7 +89,7 @@ public final class JsonApi {
         }
     }
 
-    /** The provider's own words for an error, after a colon; empty if there are none. */
+    /** Returns the provider's error message prefixed with a colon, or an empty string if there is no message. */
     String reason(JsonNode answer) {
         JsonNode words = answer.path("error").isTextual() && !answer.has("message")
                 ? answer.path("error")
@@ -90,7 +99,10 @@ public final class JsonApi {
         return text.isEmpty() ? "" : ": " + text.substring(0, Math.min(text.length(), MAX_QUOTED_CHARACTERS));
     }
 
-    /** The list in an answer. An answer without it must not be taken for an empty list. */
+    /**
+     * Sends a GET request and returns the array under {@code key}. A response without that array is an error rather
+     * than an empty list.
+     */
     public JsonNode list(String path, String key) throws IOException {
         JsonNode list = send("GET", path, null).path(key);
         if (!list.isArray()) {

@@ -2,9 +2,13 @@ package io.scrimplb.app.core.dnsprovider;
 
 import io.scrimplb.app.core.config.DnsProvider;
 
-/** A name server that takes both the addresses of the load balancers and the records of ACME challenges. */
+/** A DNS provider that can store both the load balancers' address records and ACME challenge records. */
 public interface ProviderStore extends RecordStore, TxtStore {
-    /** @param target not a command */
+    /**
+     * Creates the store for a provider.
+     *
+     * @param target any provider other than a command
+     */
     static ProviderStore open(DnsProvider target) {
         if (target instanceof DnsProvider.Cloudflare account) {
             return new CloudflareStore(new JsonApi(account.url(), account.token()));

@@ -10,23 +10,34 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** An API that lists records with their ids, and changes one at a time. So new records are added before old ones go. */
+/**
+ * A DNS provider whose API lists records by id and changes them one at a time. New records are added before old ones
+ * are deleted, so that a name still resolves halfway through an update.
+ */
 interface RecordListStore extends ProviderStore {
     /**
-     * The records of one name and type.
+     * The records with one name and type.
      *
-     * @param path where records are created; with a slash and an id, where one is changed
-     * @param changeMethod the HTTP method that changes a record
-     * @param body describes a record with this value
+     * @param path the API path for creating records; append a slash and an id to address an existing record
+     * @param changeMethod the HTTP method for updating a record
+     * @param body builds the request body for a record with the given value
      */
     record Listing(String path, List<Entry> entries, String changeMethod, Function<String, JsonNode> body) {}
 
-    /** @param ttlFits whether the TTL can stay as it is */
+    /**
+     * An existing record.
+     *
+     * @param ttlFits whether the record's TTL needs no update
+     */
     record Entry(String id, String value, boolean ttlFits) {}
 
     JsonApi api();
 
-    /** @param ttlSeconds the TTL that the records should have */
+    /**
+     * Lists the records with the given name and type.
+     *
+     * @param ttlSeconds the desired TTL
+     */
     Listing list(String zone, String name, String type, long ttlSeconds) throws IOException;
 
     @Override

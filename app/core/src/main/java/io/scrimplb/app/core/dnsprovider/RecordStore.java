@@ -9,32 +9,32 @@ import java.util.Optional;
 /** A name server whose records can be changed. Used by one thread. */
 public interface RecordStore {
     /**
-     * Makes the records of a name and type equal to these, and touches no others. While it replaces addresses, the name never has none.
-     * Blocks, with a time limit.
+     * Replaces the records with the given name and type, leaving all other records untouched. The name is never left
+     * without an address during the replacement. This method blocks, with a timeout.
      *
-     * @throws IOException the message is one line without secrets
+     * @throws IOException with a one-line message that contains no secrets
      */
     void replace(RecordSet wanted) throws IOException;
 
-    /** The shortest TTL that the provider accepts. */
+    /** Returns the minimum TTL that the provider accepts. */
     default long minTtlSeconds() {
         return 1;
     }
 
-    /** A name without its zone; {@code @} for the zone itself. */
+    /** Returns the name relative to its zone, or {@code @} for the zone apex. */
     static String relativeName(String name, String zone) {
         return name.equals(zone) ? "@" : name.substring(0, name.length() - zone.length() - 1);
     }
 
     /**
-     * All records of one name and type.
+     * All records with one name and type.
      *
-     * @param zone contains the name; both are without a dot at the end
+     * @param zone the zone that contains the name; neither has a trailing dot
      * @param type {@code A} or {@code AAAA}
-     * @param addresses empty if there should be no such records
+     * @param addresses the addresses, or empty to delete the records
      */
     record RecordSet(String zone, String name, String type, long ttlSeconds, List<InetAddress> addresses) {
-        /** The address of this set that a provider has written in its own way; empty if it is another one. */
+        /** Parses an address in the provider's notation and returns it if it belongs to this set. */
         Optional<InetAddress> find(String text) {
             return IpLiteral.parse(text).filter(addresses::contains);
         }

@@ -61,7 +61,11 @@ final class Rfc2136Store implements ProviderStore {
         return new TXTRecord(absolute(record.name()), DClass.IN, minTtlSeconds(), record.value());
     }
 
-    /** An update that fails if clients would never see its records. The server would report success (RFC 2136, 3.4.2.2 and 7.18). */
+    /**
+     * Creates a DNS update that the server rejects if the name is a CNAME or is delegated to another zone. A plain
+     * update of such a name would report success, but lookups would never return the new records (RFC 2136, 3.4.2.2 and
+     * 7.18).
+     */
     private static Update visibleUpdate(String zone, String name) {
         Update update = new Update(absolute(zone));
         update.absent(absolute(name), Type.CNAME);

@@ -1,18 +1,18 @@
 package io.scrimplb.app.core.dnsprovider;
 
 /**
- * One value of a TXT record. Names are in lower case, without a dot at the end.
+ * One value of a TXT record. Names are in lower case and have no trailing dot.
  *
- * @param zone contains the name
- * @param value in Base64url, so it needs no escapes
+ * @param zone the zone that contains the name
+ * @param value a Base64url string, which needs no escaping
  */
 public record TxtRecord(String zone, String name, String value) {
-    /** The value as a zone file has it. */
+    /** Returns the value in quotes, as written in a zone file. */
     String quoted() {
         return '"' + value + '"';
     }
 
-    /** Whether a provider means this value. Some write it with quotes. */
+    /** Returns whether text from a provider equals this value. Some providers add quotes. */
     boolean hasValue(String text) {
         return text.equals(value) || text.equals(quoted());
     }

@@ -3,8 +3,8 @@ package io.scrimplb.app.core.dnsprovider;
 import java.io.IOException;
 
 /**
- * A name server that takes single TXT values, and keeps the other values of their name. Both methods can be repeated, and block with a time
- * limit. The message of their exceptions is one line without secrets.
+ * Adds and removes individual TXT values without affecting other values of the same name. Both methods are idempotent
+ * and block with a timeout. Exception messages are single lines without secrets.
  */
 public interface TxtStore {
     void add(TxtRecord record) throws IOException;

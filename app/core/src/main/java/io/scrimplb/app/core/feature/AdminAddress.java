@@ -33,7 +33,10 @@ import org.slf4j.LoggerFactory;
 public final class AdminAddress implements Feature {
     private static final Logger log = LoggerFactory.getLogger(AdminAddress.class);
 
-    /** Ports tried after a backend's default port, so that several backends run on a machine without configuration. */
+    /**
+     * Number of additional ports tried after a backend's default port, so that several backends can share a machine
+     * without configuration.
+     */
     private static final int BACKEND_PORT_RANGE = 100;
 
     private final ScrimpConfig all;
@@ -47,8 +50,10 @@ public final class AdminAddress implements Feature {
     private volatile Optional<InetSocketAddress> bound = Optional.empty();
 
     /**
-     * @param state the directory for the Unix socket; empty for none
-     * @param pages asked at the start, when all features have opened
+     * Creates the feature.
+     *
+     * @param state the directory for the Unix socket, or empty for no socket
+     * @param pages supplies the content; called on start, after all features have been opened
      */
     public AdminAddress(
             LoadedConfig loaded, Role role, Optional<Path> state, ApiTokens tokens, Supplier<AdminSources> pages) {
@@ -104,7 +109,12 @@ public final class AdminAddress implements Feature {
                 IoErrorText.text(cause));
     }
 
-    /** The configured token, or the generated one. If that cannot be saved, nobody knows it, and the address stays closed. */
+    /**
+     * Returns the configured or generated admin token.
+     *
+     * <p>If a generated token cannot be saved, this method returns a random token that nobody knows. That keeps the
+     * admin API locked, whereas having no token would turn authentication off.
+     */
     private Optional<String> token() {
         AdminConfig config = all.admin();
         Optional<String> configured = config.token().filter(token -> !token.isBlank());
@@ -123,12 +133,12 @@ public final class AdminAddress implements Feature {
         }
     }
 
-    /** The bound address; empty if it is off or closed. */
+    /** Returns the bound address, or empty if the admin address is disabled or closed. */
     public Optional<InetSocketAddress> address() {
         return bound;
     }
 
-    /** Adds its thread to those that the watchdog checks. */
+    /** Adds the admin server's thread to the threads monitored by the watchdog. */
     public void addThread(Map<String, Executor> threads) {
         running.ifPresent(server -> threads.put("the admin address", server.thread()));
     }
@@ -168,7 +178,7 @@ public final class AdminAddress implements Feature {
         }
     }
 
-    /** Somebody on the way could read the tokens and use them. */
+    /** Warns if the admin address is public, because an eavesdropper could capture and reuse tokens. */
     private static void warnIfPublic(InetAddress bound) {
         if (isPublic(bound, HostAddresses.all())) {
             log.warn("the admin address can be reached from the internet, and tokens are sent to it"
@@ -176,7 +186,11 @@ public final class AdminAddress implements Feature {
         }
     }
 
-    /** @param own addresses of this machine; only used if the server listens on all of them */
+    /**
+     * Returns whether the server listens on a public address.
+     *
+     * @param own this machine's addresses; used only if {@code bound} is a wildcard
+     */
     static boolean isPublic(InetAddress bound, List<InetAddress> own) {
         return (bound.isAnyLocalAddress() ? own.stream() : Stream.of(bound))
                 .anyMatch(address -> !PrivateAddresses.isPrivate(address));

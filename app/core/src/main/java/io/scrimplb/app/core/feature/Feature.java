@@ -5,32 +5,47 @@ import io.scrimplb.app.core.process.state.SavedStates;
 import java.util.function.Consumer;
 
 /**
- * A part of a running role. It gets what it needs in its constructor, which starts nothing. All steps are optional, and
- * {@link Features} calls them one at a time: open, start, then leave or release or neither, then close.
+ * A component of a running load balancer or backend. Its constructor receives its dependencies and must not start
+ * anything. All lifecycle methods are optional. {@link Features} calls them one at a time in this order: open, start,
+ * optionally leave or release, and close.
  */
 public interface Feature extends AutoCloseable {
-    /** Stands for a feature that is not configured. */
+    /** A placeholder for a feature that is not configured. */
     Feature NONE = new Feature() {};
 
-    /** Reads files, and registers topics, resources, problems and reasons for not being ready. No feature has started yet. */
+    /**
+     * Reads files and registers topics, resources, problem sources and readiness checks. Called before any feature is
+     * started.
+     */
     default void open(FeatureContext context) throws StartException {}
 
-    /** Begins to work. The cluster port is open, but other members may be found much later. */
+    /**
+     * Starts the feature. The cluster port is open at this point, but other members may not be discovered until much
+     * later.
+     */
     default void start() throws StartException {}
 
-    /** The process stops: hands work to other members. May block for some seconds. Messages can still be sent. */
+    /**
+     * Hands this feature's work over to other cluster members during shutdown. Implementations can still send cluster
+     * messages, and may block for a few seconds.
+     */
     default void leave() {}
 
-    /** Another process takes over: frees ports and files for it. Clients are still served. Closes the feature by default. */
+    /**
+     * Releases ports and files so that a replacement process can take them over. This process is still serving clients
+     * at that point. The default implementation closes the feature.
+     */
     default void release() {
         close();
     }
 
-    /** Ends the feature. Must be safe twice, and without {@link #open} or {@link #start}. */
+    /**
+     * Stops the feature. Must be idempotent, and must work even if {@link #open} or {@link #start} was never called.
+     */
     @Override
     default void close() {}
 
-    /** A feature that only registers something. */
+    /** Returns a feature that runs the given action when it is opened. */
     static Feature onOpen(Consumer<FeatureContext> step) {
         return new Feature() {
             @Override
@@ -40,7 +55,7 @@ public interface Feature extends AutoCloseable {
         };
     }
 
-    /** A feature that only has the step {@link #start}. */
+    /** Returns a feature that runs the given action on {@link #start}. */
     static Feature onStart(StartStep step) {
         return new Feature() {
             @Override
@@ -56,7 +71,7 @@ public interface Feature extends AutoCloseable {
         void run() throws StartException;
     }
 
-    /** A feature that only has the step {@link #leave}. */
+    /** Returns a feature that runs the given action on {@link #leave}. */
     static Feature onLeave(Runnable step) {
         return new Feature() {
             @Override
@@ -66,7 +81,7 @@ public interface Feature extends AutoCloseable {
         };
     }
 
-    /** A feature that only has the step {@link #close}. It goes on after {@link #release}. */
+    /** Returns a feature that runs the given action on {@link #close}, but not on {@link #release}. */
     static Feature onClose(Runnable step) {
         return new Feature() {
             @Override
@@ -79,7 +94,9 @@ public interface Feature extends AutoCloseable {
         };
     }
 
-    /** The state files as a feature. It has to open before those that use them, and to stop after them. */
+    /**
+     * Wraps the state files as a feature. It must be opened before, and stopped after, the features that use the files.
+     */
     static Feature of(SavedStates files) {
         return new Feature() {
             @Override

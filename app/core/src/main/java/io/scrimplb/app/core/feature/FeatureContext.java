@@ -15,7 +15,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** What the features of a role register when they open, in their order. Thread-safe. */
+/**
+ * Collects the resources, checks and listeners that features register when they are opened, in registration order.
+ * Thread-safe.
+ */
 public final class FeatureContext {
     private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(5);
     private static final Duration CATCH_UP_POLL = Duration.ofMillis(10);
@@ -31,20 +34,21 @@ public final class FeatureContext {
     private final Problems problems = new Problems();
     private final Metrics metrics = new Metrics();
 
-    /** Where a feature registers its meters. */
+    /** Returns the registry in which features register their meters. */
     public Metrics metrics() {
         return metrics;
     }
 
-    /** Adds to the admin API. */
+    /** Adds resources to the admin API. */
     public void addResources(List<Resource> added) {
         resources.addAll(added);
     }
 
     /**
-     * Adds to the problems that status, doctor, console and alerts show.
+     * Adds a source of the problems shown by status, doctor, console and alerts.
      *
-     * @param source everything that is wrong now, such as a {@link Problems}. Asked on any thread; must not block
+     * @param source supplies the current problems, for example a {@link Problems}. It may be called on any thread and
+     *     must not block
      */
     public void addProblems(Supplier<List<Problem>> source) {
         problemSources.add(() -> {
@@ -57,38 +61,52 @@ public final class FeatureContext {
         });
     }
 
-    /** @param check looks for problems that no event announces. Runs about once a second on a thread that the role has anyway, so it must be quick */
+    /**
+     * Adds a periodic check.
+     *
+     * @param check polls for problems that no event signals. It runs about once a second on a shared thread, so it must
+     *     be quick
+     */
     public void addCheck(Runnable check) {
         checks.add(check);
     }
 
-    /** Runs what {@link #addCheck} has got. */
+    /** Runs the checks registered with {@link #addCheck}. */
     public void runChecks() {
         checks.forEach(failures::run);
     }
 
-    /** @param check the reasons why {@code /readyz} has to fail now. Asked on any thread; must not block */
+    /**
+     * Adds a readiness check.
+     *
+     * @param check supplies the reasons why {@code /readyz} should currently fail. It may be called on any thread and
+     *     must not block
+     */
     public void addReadinessCheck(Supplier<List<String>> check) {
         readinessChecks.add(check);
     }
 
     /**
-     * As {@link #addReadinessCheck}, for state that has to come from other load balancers. After a start or a pause, clients wait some seconds for it.
+     * Adds a check that fails until some state has been received from the other load balancers. The check affects
+     * readiness, as with {@link #addReadinessCheck}. It also delays clients after the process starts or resumes from a
+     * pause: they wait up to a few seconds for the check to pass.
      */
     public void addCatchUpCheck(Supplier<List<String>> check) {
         catchUpChecks.add(check);
         addReadinessCheck(check);
     }
 
-    /** Whether all checks of {@link #addCatchUpCheck} pass. */
+    /** Returns whether all checks registered with {@link #addCatchUpCheck} pass. */
     public boolean isCaughtUp() {
         return all(catchUpChecks).isEmpty();
     }
 
     /**
-     * Wraps resources so that a change waits, for at most 5 seconds, until this load balancer has caught up with its
-     * peers. The change then gets a later timestamp than any change that the peers have already acknowledged. GET
-     * requests do not wait.
+     * Wraps API resources so that requests other than GET first wait until this load balancer has received the shared
+     * state from its peers. The wait lasts at most 5 seconds.
+     *
+     * <p>A new change must get a later timestamp than all existing changes. If this load balancer had not seen those
+     * yet, it could pick too early a timestamp, and an old change would override the new one.
      */
     public List<Resource> afterCatchUp(List<Resource> changing) {
         return changing.stream()
@@ -110,12 +128,19 @@ public final class FeatureContext {
         }
     }
 
-    /** For what happens between backends and load balancers. What happens among load balancers comes from {@code Peers}. */
+    /**
+     * Adds a listener for events between backends and load balancers. Use {@code Peers} for events among load
+     * balancers.
+     */
     public void addListener(MembershipEvents listener) {
         listeners.add(listener);
     }
 
-    /** @param listener runs after each attempt to reload the configuration; must not block */
+    /**
+     * Adds a reload listener.
+     *
+     * @param listener called after each attempt to reload the configuration; must not block
+     */
     public void onReload(Runnable listener) {
         reloadListeners.add(listener);
     }
@@ -129,24 +154,28 @@ public final class FeatureContext {
         return List.copyOf(resources);
     }
 
-    /** The problems of all sources. One that lasts keeps the time that it had at the first call. */
+    /**
+     * Returns the current problems from all sources. An ongoing problem keeps the timestamp with which it was first
+     * reported.
+     */
     public List<Problem> problems() {
         problems.set(all(problemSources));
         return problems.get();
     }
 
-    /** The reasons of all readiness checks. */
+    /** Returns the failure reasons from all readiness checks. */
     public List<String> notReady() {
         return all(readinessChecks);
     }
 
-    /** Passes each event to all listeners. */
+    /** Returns a listener that forwards each event to all registered listeners. */
     public MembershipEvents listeners() {
         return new EventFanOut(listeners, new FailureLog("cluster events")::run);
     }
 
     private static <T> List<T> all(List<Supplier<List<T>>> sources) {
-        // An idle process does this every second, and a stream for each source would be most of the cost.
+        // Use a plain loop. This code runs every second even in an idle process, and creating a stream for each source
+        // would account for most of its cost.
         List<T> all = new ArrayList<>();
         for (Supplier<List<T>> source : sources) {
             all.addAll(source.get());

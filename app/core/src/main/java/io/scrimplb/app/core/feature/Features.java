@@ -7,11 +7,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Takes the features of a role through their steps. Each step has its own order, which names only the features whose place matters.
- * The others take the place of {@link #OTHERS}. Thread-safe: a step waits for the one before.
+ * Starts and stops the features of a load balancer or backend.
+ *
+ * <p>Each lifecycle step calls the features in the order given by its own list. In such a list, the placeholder {@link
+ * #OTHERS} stands for all features that are not listed explicitly.
+ *
+ * <p>Thread-safe; steps never overlap.
  */
 public final class Features implements AutoCloseable {
-    /** In an order, all features that it does not name. */
+    /** A placeholder for use in an ordered list of features. It stands for all features that the list does not name. */
     public static final Feature OTHERS = new Feature() {};
 
     private final List<Feature> all;
@@ -21,8 +25,10 @@ public final class Features implements AutoCloseable {
     private volatile boolean released;
 
     /**
-     * @param all in the order of opening
-     * @param stopping the order of releasing, and of closing
+     * Creates the lifecycle.
+     *
+     * @param all all features, in the order in which they are opened
+     * @param stopping the order for both releasing and closing
      * @throws IllegalArgumentException if an order lacks {@link #OTHERS}
      */
     public Features(List<Feature> all, List<Feature> starting, List<Feature> leaving, List<Feature> stopping) {
@@ -43,7 +49,7 @@ public final class Features implements AutoCloseable {
         return complete;
     }
 
-    /** Opens all features, then starts them. After a failure, all are closed. */
+    /** Opens all features and then starts them. If any feature fails, all are closed. */
     public synchronized void start(FeatureContext context) throws StartException {
         try {
             for (Feature feature : all) {
@@ -53,13 +59,16 @@ public final class Features implements AutoCloseable {
                 feature.start();
             }
         } catch (StartException | RuntimeException | Error e) {
-            // An Error too: a process that is half started would neither serve nor end.
+            // Clean up after an Error too, because a half-started process would neither serve nor exit.
             close();
             throw e;
         }
     }
 
-    /** Does nothing after {@link #release}, since the next process has the work. */
+    /**
+     * Tells all features to hand their work over to other cluster members. Does nothing after {@link #release}, because
+     * a replacement process on this machine then continues the work.
+     */
     public synchronized void leave() {
         if (!released) {
             run(leaving, Feature::leave);
@@ -71,7 +80,7 @@ public final class Features implements AutoCloseable {
         run(stopping, Feature::release);
     }
 
-    /** Whether releasing or closing has begun. Never blocks. */
+    /** Returns whether releasing or closing has begun. Never blocks. */
     public boolean isReleased() {
         return released;
     }
@@ -82,7 +91,7 @@ public final class Features implements AutoCloseable {
         run(stopping, Feature::close);
     }
 
-    /** If the step fails for one feature, the others still take it. */
+    /** Runs a step for each feature, continuing after failures. */
     private static void run(List<Feature> order, Consumer<Feature> step) {
         order.forEach(feature -> new FailureLog("stopping").run(() -> step.accept(feature)));
     }

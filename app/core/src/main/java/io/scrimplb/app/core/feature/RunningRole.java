@@ -6,26 +6,26 @@ import sun.misc.Signal;
 
 /** A role that runs until a signal ends it. */
 public interface RunningRole extends AutoCloseable {
-    /** The threads that the role needs to serve anybody, by readable name, for the watchdog. */
+    /** Returns the essential threads for the watchdog to monitor, keyed by human-readable name. */
     default Map<String, Executor> threads() {
         return Map.of();
     }
 
-    /** Reloads the configuration. A mistake in it is logged and changes nothing. */
+    /** Reloads the configuration. If it is invalid, the errors are logged and nothing changes. */
     void reload();
 
     /**
-     * Stops accepting work and waits for requests in flight, as long as the configuration allows.
+     * Stops accepting work and waits for in-flight requests, up to the configured timeout.
      *
-     * @return whether all of them ended
+     * @return whether all requests finished
      */
     boolean drain();
 
-    /** Ends everything at once. Idempotent. */
+    /** Shuts down immediately. Idempotent. */
     @Override
     void close();
 
-    /** Ends the role of this process as the signal TERM does. Returns at once. */
+    /** Begins shutting down this process by raising SIGTERM. Returns immediately. */
     static void terminate() {
         Signal.raise(new Signal("TERM"));
     }

@@ -22,10 +22,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters of one process. Sources are asked at each scrape, on any thread, and must not block. Labels are given as name, value, name, value.
- * Thread-safe.
+ * The meters of one process. Value sources are called on every scrape, on any thread, and must not block. Labels are
+ * passed as alternating names and values. Thread-safe.
  *
- * <p>Micrometer is not loaded until the first scrape, because it takes 2 MB and a third of the time until the first request is routed. Many
+ * <p>Micrometer is not loaded until the first scrape, because it costs 2 MB and a third of the startup time, and many
  * processes are never scraped.
  */
 public final class Metrics implements AutoCloseable {
@@ -33,15 +33,18 @@ public final class Metrics implements AutoCloseable {
     public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
     /**
-     * What all series of a metric share.
+     * The name and help text shared by all series of a metric.
      *
-     * @param name as Prometheus shows it, such as {@code process_cpu_seconds_total}
+     * @param name the Prometheus name, such as {@code process_cpu_seconds_total}
      */
     public record Descriptor(String name, String help) {}
 
     private record Series(Descriptor metric, List<String> labels) {}
 
-    /** Kept after they have run, because Micrometer has only weak references to the sources. */
+    /**
+     * The callbacks that register meters with Micrometer. They stay in this list after they have run, to keep the
+     * meters' value sources from being garbage collected. Micrometer holds only weak references to those sources.
+     */
     private final List<Consumer<PrometheusMeterRegistry>> binders = new CopyOnWriteArrayList<>();
 
     private final Map<Series, LongAdder> counters = new ConcurrentHashMap<>();
@@ -66,9 +69,9 @@ public final class Metrics implements AutoCloseable {
     }
 
     /**
-     * Adds a gauge whose series come and go.
+     * Adds a gauge with a changing set of series.
      *
-     * @param source the value for each value of the label; some hundred at most
+     * @param source supplies the gauge value for each label value; at most a few hundred entries
      */
     public void gauges(Descriptor metric, String label, Supplier<Map<String, ? extends Number>> source) {
         bind(meters -> {
@@ -82,7 +85,7 @@ public final class Metrics implements AutoCloseable {
         });
     }
 
-    /** Adds one series of a counter, whose source only grows. */
+    /** Adds one series of a counter. The source's value must never decrease. */
     public void counter(Descriptor metric, Supplier<Number> source, String... labels) {
         bind(meters -> FunctionCounter.builder(
                         metric.name(), source, count -> count.get().doubleValue())
@@ -91,7 +94,7 @@ public final class Metrics implements AutoCloseable {
                 .register(meters));
     }
 
-    /** The count behind one series of a counter. The first call adds the series. */
+    /** Returns the adder for one series of a counter, registering the series on the first call. */
     public LongAdder counter(Descriptor metric, String... labels) {
         return counters.computeIfAbsent(new Series(metric, List.of(labels)), series -> {
             LongAdder count = new LongAdder();
@@ -100,7 +103,7 @@ public final class Metrics implements AutoCloseable {
         });
     }
 
-    /** The registry with all meters so far. Loads Micrometer. */
+    /** Returns the registry after binding any new meters. The first call loads Micrometer. */
     private PrometheusMeterRegistry registry() {
         PrometheusMeterRegistry meters = registry;
         if (meters == null) {
@@ -112,7 +115,8 @@ public final class Metrics implements AutoCloseable {
             garbageCollection.bindTo(meters);
             registry = meters;
         }
-        // After a lack of memory, the next scrape goes on with the binder that failed.
+        // Register the meters added since the last scrape. The loop index is a field, so that after an OutOfMemoryError
+        // the next scrape resumes where this one failed.
         for (; bound < binders.size(); bound++) {
             binders.get(bound).accept(meters);
         }

@@ -15,7 +15,7 @@ public final class ProcessMetrics {
 
     private ProcessMetrics() {}
 
-    /** Leaves out what the platform does not provide. */
+    /** Registers the process metrics that are available on this platform. */
     static void register(Metrics metrics) {
         metrics.gauge(
                 new Descriptor("process_start_time_seconds", "Start time of the process, in seconds since the epoch."),
@@ -36,7 +36,7 @@ public final class ProcessMetrics {
         }
     }
 
-    /** The memory of this process that is in RAM; 0 if unknown. */
+    /** Returns the resident set size of this process, or 0 if it is unknown. */
     public static long residentBytes() {
         try {
             for (String line : Files.readAllLines(STATUS)) {

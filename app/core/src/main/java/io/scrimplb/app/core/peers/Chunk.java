@@ -9,14 +9,18 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * One message of a request or an answer. Most requests and answers consist of a single chunk.
+ * One part of a request or answer between load balancers, small enough to fit in a message. Most requests and answers
+ * consist of a single chunk.
  *
- * @param call the number that the asking load balancer has given to the request
- * @param hash the hash code of the whole text. It keeps the chunks of two answers to a resent request apart
- * @param index counted from 0
+ * @param call the number that the requesting load balancer assigned to the request
+ * @param hash the hash code of the whole text. A resent request may get two different answers, and the hash prevents
+ *     their chunks from being mixed
+ * @param index the position of this chunk, counted from 0
  */
 record Chunk(long call, int hash, int index, int count, String text) {
-    /** Leaves room in a message for the four numbers. */
+    /**
+     * Maximum length of a chunk's text. The rest of a message is reserved for the call number, hash, index and count.
+     */
     static final int CHARS = Topic.MAX_CHARS - 64;
 
     static final Codec<Chunk> CODEC = new Codec<>(Chunk::encode, Chunk::decode);
@@ -39,7 +43,10 @@ record Chunk(long call, int hash, int index, int count, String text) {
         return chars / CHARS + 1;
     }
 
-    /** Never splits a surrogate pair, because half a pair cannot be encoded as UTF-8. */
+    /**
+     * Returns the offset in the text at which a chunk starts. The offset is never inside a surrogate pair, because half
+     * a pair cannot be encoded as UTF-8.
+     */
     private static int offset(String text, int index) {
         int offset = index * CHARS;
         if (offset >= text.length()) {
@@ -62,11 +69,17 @@ record Chunk(long call, int hash, int index, int count, String text) {
                 fields[4]);
     }
 
-    /** Joins the chunks of one sender. A chunk of a different text discards the incomplete text. Not thread-safe. */
+    /**
+     * Reassembles a text from the chunks of one sender. If a chunk of a different text arrives, the chunks collected so
+     * far are discarded. Not thread-safe.
+     */
     static final class Assembler {
         private final NavigableMap<Integer, Chunk> chunks = new TreeMap<>();
 
-        /** Returns the whole text if this chunk completes it. Ignores a text that has more chunks than {@code maxChars} needs. */
+        /**
+         * Adds a chunk, and returns the whole text if it is now complete. The chunk is ignored if its chunk count shows
+         * that the text is longer than {@code maxChars}.
+         */
         Optional<String> add(Chunk chunk, int maxChars) {
             if (chunk.count == 1) {
                 return Optional.of(chunk.text);

@@ -10,28 +10,31 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The text form of the messages of a {@link Topic}.
+ * Converts the messages of a {@link Topic} to and from text.
  *
  * @param encoder called on the sender's thread
  * @param decoder called on the subscriber's worker
  */
 public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
-    /** For messages that are plain text. */
+    /** The codec for plain text messages. */
     public static final Codec<String> TEXT = new Codec<>(text -> text, text -> text);
 
     private static final JsonTrees JSON = new JsonTrees();
 
-    /** For messages that are records, or records that implement one sealed interface. */
+    /** Returns a JSON codec for a record type, or for a sealed interface implemented by records. */
     public static <M> Codec<M> of(Class<M> type) {
         return of(JsonBinding.STANDARD, type);
     }
 
-    /** As {@link #of(Class)}, for messages that contain types which need a conversion. */
+    /** Like {@link #of(Class)}, with a custom binding for types that need conversion. */
     public static <M> Codec<M> of(JsonBinding binding, Class<M> type) {
         return json(message -> binding.toTree(message, type), json -> binding.fromTree(json, type));
     }
 
-    /** For messages that are JSON. Any exception of the reader means that a message is not valid. */
+    /**
+     * Returns a codec that converts messages through JSON trees. Any exception from the reader marks the message as
+     * invalid.
+     */
     public static <M> Codec<M> json(Function<M, JsonNode> writer, Function<JsonNode, M> reader) {
         return new Codec<>(message -> JSON.text(writer.apply(message)), text -> reader.apply(JSON.readTree(text)));
     }
@@ -51,7 +54,7 @@ public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
                 });
     }
 
-    /** Reads a message. Any exception means that it is not valid. */
+    /** Parses a message. Any exception marks the message as invalid. */
     @FunctionalInterface
     public interface Decoder<M> {
         M decode(String text) throws IOException;

@@ -7,29 +7,38 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Gives timestamps to changes of shared state: a hybrid logical clock (Kulkarni et al., 'Logical Physical Clocks', 2014). Thread-safe.
+ * A hybrid logical clock (Kulkarni et al., 'Logical Physical Clocks', 2014) that timestamps changes to shared state. A
+ * new timestamp is always later than every timestamp that the writer has seen. Thread-safe.
  *
- * <p>A timestamp is later than all that the writer knew, whatever the clocks say. The physical part follows the fastest clock among the
- * load balancers, and keeps its pace in a partition. So changes on two sides keep their real order, also if one side's clock is slow.
- * Only raw clocks are compared, so a wrong one has no effect on new timestamps after it is corrected.
+ * <p>Wall clocks may disagree, so each load balancer tracks the offsets of its peers' clocks and uses the clock that is
+ * furthest ahead. The offsets remain in use during a network partition. Changes made on opposite sides are therefore
+ * still ordered correctly.
+ *
+ * <p>Load balancers report their own wall clock time to each other, without any offset. Otherwise a wrong time would
+ * keep circulating after the faulty clock had been corrected.
  */
 public final class HybridClock {
     private final InstantSource wall;
     private final LongSupplier nanoTime;
 
-    /** By load balancer: its clock minus the monotonic clock here, in ms. */
+    /** For each load balancer, its wall clock minus the local monotonic clock, in milliseconds. */
     private final Map<String, Long> offsets = new ConcurrentHashMap<>();
 
-    /** @param nanoTime as {@link System#nanoTime} */
+    /**
+     * Creates a clock.
+     *
+     * @param nanoTime a time source like {@link System#nanoTime}
+     */
     public HybridClock(InstantSource wall, LongSupplier nanoTime) {
         this.wall = wall;
         this.nanoTime = nanoTime;
     }
 
     /**
-     * The timestamp for a change, in ms since 1970.
+     * Returns the timestamp for a change, in epoch milliseconds.
      *
-     * @param knownMillis the latest timestamp of what the change replaces or competes with; 0 for none
+     * @param knownMillis the latest timestamp of the state that the change replaces or competes with, or 0 if there is
+     *     none
      */
     public long after(long knownMillis) {
         long monotonic = monotonicMillis();
@@ -40,12 +49,12 @@ public final class HybridClock {
         return Math.max(fastest, knownMillis + 1);
     }
 
-    /** The clock of this machine alone, in ms since 1970. */
+    /** Returns the unadjusted local wall clock time in epoch milliseconds. */
     long wallMillis() {
         return wall.millis();
     }
 
-    /** Another load balancer has sent its {@link #wallMillis}. */
+    /** Records the {@link #wallMillis} received from another load balancer. */
     void observe(String loadBalancer, long millis) {
         offsets.put(loadBalancer, millis - monotonicMillis());
     }

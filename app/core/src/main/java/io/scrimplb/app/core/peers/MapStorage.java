@@ -40,7 +40,10 @@ public final class MapStorage<V> implements TableStorage<V> {
         this.maxEntries = maxEntries;
     }
 
-    /** Rejects matching entries, and drops them whenever the table is changed or compared. */
+    /**
+     * Sets the condition under which an entry has expired. Expired entries are not accepted, and stored ones are
+     * removed whenever the table is changed or compared with a peer's copy.
+     */
     public void expireIf(Predicate<V> condition) {
         isExpired = condition;
     }
@@ -81,7 +84,10 @@ public final class MapStorage<V> implements TableStorage<V> {
         return CompletableFuture.completedFuture(true);
     }
 
-    /** Merges entries locally. The other load balancers fetch them at their next comparison. */
+    /**
+     * Merges entries into the local map without sending them. The other load balancers fetch the entries when they next
+     * compare their copy of the table with this one.
+     */
     public void merge(List<V> received) {
         boolean anyExpired = entries.values().removeIf(isExpired);
         List<V> changed = mergeIntoMap(received);

@@ -9,9 +9,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
- * A replicated table in which each load balancer has one entry, its latest report about itself. A report is pushed when it changes
- * and at regular intervals, and fetched when a peer joins. Reports are neither saved nor relayed, so receiving a report proves that its sender
- * still stands by it. Except for {@link #open} and {@link #close}, the methods must be called on the worker.
+ * A replicated table in which each load balancer has one entry: its latest report about itself.
+ *
+ * <p>A report is pushed when it changes and at regular intervals, and fetched when a peer joins. Reports are neither
+ * saved nor relayed, so a received report always comes straight from its author and is current.
+ *
+ * <p>Except for {@link #open} and {@link #close}, the methods must be called on the worker.
  */
 public final class MemberReports<V> implements TableStorage<V> {
     private final TableDefinition<V> definition;
@@ -30,7 +33,7 @@ public final class MemberReports<V> implements TableStorage<V> {
             Peers peers,
             Worker worker,
             BiConsumer<Member, V> receiver) {
-        // The prefix distinguishes an empty report from no report.
+        // Prefix each report with "=", so that a report with empty text is not decoded as "no report".
         Codec<List<V>> optional = new Codec<>(
                 reports -> reports.isEmpty() ? "" : "=" + codec.encoder().apply(reports.get(0)),
                 text -> text.isEmpty() ? List.of() : List.of(codec.decoder().decode(text.substring(1))));
@@ -45,7 +48,7 @@ public final class MemberReports<V> implements TableStorage<V> {
         exchange.open(null);
     }
 
-    /** Stops receiving, for a feature that is turned off while the process keeps running. */
+    /** Stops receiving reports. Use this when a feature is turned off while the process keeps running. */
     public void close() {
         exchange.stopReceiving();
     }
@@ -57,7 +60,10 @@ public final class MemberReports<V> implements TableStorage<V> {
         }
     }
 
-    /** Stops offering the report. The next one is pushed even if it is unchanged. */
+    /**
+     * Clears this load balancer's report, so that peers can no longer fetch it. The next published report is sent to
+     * the peers even if it equals the cleared one.
+     */
     public void withdraw() {
         own = List.of();
     }

@@ -3,14 +3,14 @@ package io.scrimplb.app.core.peers;
 import java.util.function.LongSupplier;
 
 /**
- * Notices that this process was paused, as by a migration of its virtual machine. The other load balancers have gone on meanwhile, so what it
- * knows is stale until it has heard from them. Thread-safe.
+ * Detects that this process was paused, for example by a virtual machine migration. The other load balancers keep
+ * running during a pause, so the local state is stale until it has been synchronized with them. Thread-safe.
  */
 public final class PauseDetector {
-    /** A gap of this length between two calls is a pause. */
+    /** If this much time passes between two calls of {@code isStale}, the process is assumed to have been paused. */
     public static final long PAUSE_MILLIS = 5_000;
 
-    /** If nobody answers for so long, the load balancer serves what it has. */
+    /** If no peer responds within this time after a pause, the load balancer continues with its existing state. */
     static final long LONGEST_WAIT_MILLIS = 10_000;
 
     private final LongSupplier millis;
@@ -18,13 +18,17 @@ public final class PauseDetector {
     private long wokeAt;
     private boolean stale;
 
-    /** @param millis a clock that only goes forward */
+    /**
+     * Creates a detector.
+     *
+     * @param millis a monotonic clock
+     */
     public PauseDetector(LongSupplier millis) {
         this.millis = millis;
         this.calledAt = millis.getAsLong();
     }
 
-    /** Whether it has been paused and has not caught up. Call it at least once a second. */
+    /** Returns whether the process was paused and has not yet caught up. Must be called at least once a second. */
     public synchronized boolean isStale() {
         long now = millis.getAsLong();
         if (now - calledAt >= PAUSE_MILLIS) {
@@ -36,7 +40,7 @@ public final class PauseDetector {
         return stale;
     }
 
-    /** The state is as new as this time of the clock. */
+    /** Records that the local state is up to date as of the given clock time. */
     public synchronized void caughtUpTo(long timeMillis) {
         stale = isStale() && timeMillis < wokeAt;
     }

@@ -1,11 +1,14 @@
 package io.scrimplb.app.core.peers;
 
-/** How far a {@link ReplicatedTable} has got with one peer since that peer joined the cluster. */
+/** The progress of a {@link ReplicatedTable} in fetching one peer's entries since that peer joined the cluster. */
 public enum PeerState {
-    /** The first comparison has not ended yet. */
+    /** The first attempt to fetch the peer's entries is still in progress. */
     FETCHING,
     /** All entries of the peer have been fetched at least once. */
     FETCHED,
-    /** No comparison has succeeded. The peer hangs, or its configuration does not include the table. */
+    /**
+     * Every attempt to fetch the peer's entries has failed. Either the peer is hanging, or it is not configured to use
+     * this table.
+     */
     SILENT
 }

@@ -13,15 +13,19 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The load balancers of the cluster as this one sees them. Immutable.
+ * The local view of the load balancers in the cluster. Immutable.
  *
- * @param all including this one, the oldest first
- * @param suspected ids of those that do not answer and may be removed soon
- * @param joined the others that are new since the watcher's last view
- * @param left the others that are gone since then
+ * @param all all load balancers including the local one, oldest first
+ * @param suspected the ids of unresponsive load balancers that may soon be removed
+ * @param joined the peers that have joined since the watcher's previous view
+ * @param left the peers that have left since the watcher's previous view
  */
 public record PeerView(Member self, List<Member> all, Set<String> suspected, List<Member> joined, List<Member> left) {
-    /** @param before the others in the last view */
+    /**
+     * Derives the peer view from a cluster view.
+     *
+     * @param before the peers in the previous view
+     */
     public static PeerView of(ClusterView cluster, List<Member> before) {
         List<Member> all = cluster.members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
@@ -40,12 +44,12 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
                 .toList();
     }
 
-    /** All but this one, the oldest first. */
+    /** Returns the other load balancers, oldest first. */
     public List<Member> others() {
         return without(all, List.of(self));
     }
 
-    /** The ids of {@link #others}. */
+    /** Returns the ids of {@link #others}. */
     public List<String> otherIds() {
         List<String> ids = new ArrayList<>(all.size());
         for (Member member : all) {
@@ -55,7 +59,10 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
         return Collections.unmodifiableList(ids);
     }
 
-    /** Unique names for people by id, the oldest first: the host name, with the address if others have the same. */
+    /**
+     * Returns a unique display name for each id, oldest member first. It is the host name, followed by the address if
+     * the host name is ambiguous.
+     */
     public Map<String, String> displayNames() {
         Map<String, String> names = new LinkedHashMap<>();
         for (Member member : all) {
@@ -66,7 +73,7 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
         return names;
     }
 
-    /** Whether a load balancer is in the cluster and not suspected. */
+    /** Returns whether a load balancer is in the cluster and not suspected. */
     public boolean isAlive(String id) {
         return !suspected.contains(id)
                 && all.stream().anyMatch(member -> member.id().equals(id));

@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The only way to the other load balancers. It exists before the cluster is joined, and drops what is sent until the first view. A
- * worker that both {@link #watch watches} and {@link Topic#subscribe subscribes} gets views and messages in their order. Thread-safe.
+ * The single channel for communicating with the other load balancers. It exists before the cluster is joined and drops
+ * messages sent before the first view. A worker that both {@link #watch watches} and {@link Topic#subscribe subscribes}
+ * receives views and messages in their original order. Thread-safe.
  */
 public final class Peers implements MembershipEvents {
     private static final Logger log = LoggerFactory.getLogger(Peers.class);
@@ -44,15 +45,18 @@ public final class Peers implements MembershipEvents {
     private final AtomicLong callNumbers = new AtomicLong();
     private volatile @Nullable PeerView view;
 
-    /** What was sent in the moment between the first view and {@link #connect}. Guards itself and the sender. */
+    /**
+     * Messages sent between the first view and {@link #connect}. This list's monitor guards both the list and {@code
+     * sender}.
+     */
     private final List<Consumer<MessageSender>> early = new ArrayList<>();
 
     private @Nullable MessageSender sender;
 
     /**
-     * Names a protocol. Registers nothing, so a constructor may call it.
+     * Creates a topic. This registers nothing, so it is safe to call from a constructor.
      *
-     * @param name matches {@code [a-z-]{1,32}}
+     * @param name must match {@code [a-z-]{1,32}}
      */
     public <M> Topic<M> topic(String name, Codec<M> codec) {
         checkTopic(name);
@@ -68,10 +72,15 @@ public final class Peers implements MembershipEvents {
     /**
      * Sends a request to other load balancers, and resends it to each of them until it answers. Never blocks.
      *
+     * <p>The returned future completes on the worker once every target has answered or left the cluster, or when the
+     * timeout expires. If there are no targets, it is already complete.
+     *
+     * <p>The future never completes exceptionally, but it stays incomplete if the worker is closed first. Cancelling it
+     * stops the resending.
+     *
      * @param targets the ids of the load balancers to ask
-     * @param worker runs the timers and decodes the answers. If it is closed first, the result is never completed
-     * @return the valid answers by member id. It is completed on the worker as soon as every target has answered or left the
-     *     cluster, or when the timeout expires; without targets, it is already complete. It never fails. Cancelling it stops the resending
+     * @param worker runs the timers and decodes the answers
+     * @return the valid answers by member id
      */
     public <Q, A> CompletableFuture<Map<String, A>> ask(
             Question<Q, A> question, Collection<String> targets, Q request, Duration timeout, Worker worker) {
@@ -93,9 +102,10 @@ public final class Peers implements MembershipEvents {
     }
 
     /**
-     * Asks a single load balancer.
+     * Sends a request to a single load balancer and passes the answer to a callback.
      *
-     * @param receiver runs as a task of the worker, so its failures are logged. Its argument is empty if there was no valid answer
+     * @param receiver receives the answer, or empty if no valid answer arrived. It runs on the worker, which logs any
+     *     exception that it throws
      */
     public <Q, A> void ask(
             Question<Q, A> question,
@@ -134,15 +144,17 @@ public final class Peers implements MembershipEvents {
         subscribe(question.name(), new Responder<>(this, question, executor, handler));
     }
 
-    /** The result with which a handler of {@link #answerLater} declines to answer. */
+    /** Returns a future that means "send no answer". Handlers registered with {@link #answerLater} can return it. */
     public static <A> CompletableFuture<A> noAnswer() {
         return CompletableFuture.failedFuture(new CancellationException());
     }
 
     /**
-     * Passes on the present view, if there is one, and one for each change of the cluster. None is dropped.
+     * Registers a watcher for changes in cluster membership. It receives the current view of the members, if there is
+     * one, and every later view.
      *
-     * @param worker with {@code Runnable::run}, the watcher gets a view before the routing does, and must not block
+     * @param worker runs the watcher. Pass {@code Runnable::run} to be notified before request routing is updated; the
+     *     watcher must then not block
      */
     public synchronized void watch(Executor worker, Consumer<PeerView> watcher) {
         Consumer<PeerView> posting = next -> worker.execute(() -> watcher.accept(next));
@@ -152,26 +164,28 @@ public final class Peers implements MembershipEvents {
     }
 
     /**
-     * For a feature that loads nothing until another load balancer needs it.
+     * Registers an activator for a feature that is loaded only when another load balancer needs it.
      *
-     * @param activator runs on the cluster's thread for each message while the topic has no subscriber. If it subscribes, the
-     *     subscriber gets that message
+     * @param activator called on the cluster thread for each message while the topic has no subscriber. If it
+     *     subscribes, the new subscriber receives that message
      */
     public void onDemand(String topic, Runnable activator) {
         activators.put(topic, activator);
     }
 
-    /** The latest view; empty until a cluster is found or founded, which may be long after the start. */
+    /**
+     * Returns the latest view. It is empty until a cluster has been joined or created, which may be long after startup.
+     */
     public Optional<PeerView> view() {
         return Optional.ofNullable(view);
     }
 
-    /** The ids of the other load balancers, the oldest first. */
+    /** Returns the ids of the other load balancers, oldest first. */
     public List<String> otherIds() {
         return view().map(PeerView::otherIds).orElse(List.of());
     }
 
-    /** Called once, by whoever joins the cluster. */
+    /** Sets the sender and flushes the queued messages. Called once, when the cluster is joined. */
     public void connect(MessageSender cluster) {
         synchronized (early) {
             early.forEach(message -> message.accept(cluster));
@@ -198,14 +212,17 @@ public final class Peers implements MembershipEvents {
         }
     }
 
-    /** Logs each reason once per topic. */
+    /** Logs a warning that messages are being dropped, but only once for each combination of topic and reason. */
     void logDropped(String topic, String reason, String detail) {
         if (loggedDrops.add(topic + " " + reason)) {
             log.warn("dropping messages about {} that {}; {}", topic, reason, detail);
         }
     }
 
-    /** Returns no chunks if the text exceeds the limit of the question. */
+    /**
+     * Splits a request or answer into chunks. If the text exceeds the maximum length that {@code question} allows, logs
+     * a warning and returns an empty list.
+     */
     List<Chunk> split(Question<?, ?> question, long call, String text) {
         if (text.length() > question.maxChars()) {
             logDropped(question.name(), "are too long", "please report this");

@@ -24,7 +24,10 @@ final class PendingCall<Q, A> {
     /** The members that have neither answered nor left, by id. */
     private final Map<String, Chunk.Assembler> awaited = new LinkedHashMap<>();
 
-    /** The members from which a chunk has arrived since the last resend. Their answer is still on its way. */
+    /**
+     * The members that have sent part of their answer since the request was last resent. The next resend skips them,
+     * because the rest of the answer is still on its way.
+     */
     private final Set<String> sending = new HashSet<>();
 
     private final Map<Member, String> answers = new LinkedHashMap<>();

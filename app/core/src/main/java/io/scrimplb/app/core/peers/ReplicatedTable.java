@@ -17,11 +17,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * State that all load balancers share. Each load balancer accepts changes, even during a partition, and the copies
- * converge because their {@link TableStorage} merges entries in any order. This class sends changes, collects the
- * acknowledgements that they are on disk, repairs lost messages, and catches up after a start or a pause.
+ * A table of which every load balancer keeps a copy. Each load balancer accepts changes, even during a network
+ * partition. The copies converge because {@link TableStorage} gives the same result in whatever order it merges
+ * entries.
  *
- * <p>All time and threads come from the worker. A single load balancer runs no periodic task. The methods are
+ * <p>This class sends changes to the peers and collects their confirmations that the changes are on disk. It also
+ * fetches changes that were missed through a lost message, a restart or a pause.
+ *
+ * <p>The worker supplies the clock and runs all tasks. No periodic task runs while there are no peers. Methods are
  * thread-safe unless they say that they must be called on the worker.
  */
 public final class ReplicatedTable<V> implements AutoCloseable {
@@ -32,7 +35,10 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     private final Worker worker;
     private final TableExchange<V> exchange;
 
-    /** The answer is empty if the entries are on disk, and otherwise gives the reason. */
+    /**
+     * The request that asks a peer to store entries. The peer answers with an empty string once the entries are on its
+     * disk, or with the reason why it could not save them.
+     */
     private final Question<List<V>, String> writeQuestion;
 
     private final Set<Write> writes = ConcurrentHashMap.newKeySet();
@@ -49,13 +55,17 @@ public final class ReplicatedTable<V> implements AutoCloseable {
                 .withMaxChars(definition.maxMessageChars());
     }
 
-    /** Starts replicating a table that clients do not wait for. Load the storage first. */
+    /**
+     * Starts replicating without affecting readiness, so clients are served even before the peers' entries have been
+     * fetched. The storage must already be loaded.
+     */
     public void open() {
         open(null);
     }
 
     /**
-     * Starts replicating. After a start or a pause, the load balancer is not ready until it {@link #isCaughtUp}.
+     * Starts replicating. After the process starts or resumes from a pause, the load balancer stays unready until
+     * {@link #isCaughtUp} returns true.
      *
      * @param notReadyReason what the readiness check reports in the meantime
      */
@@ -65,9 +75,12 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     /**
-     * Starts replicating, for a feature that reports {@link #isCaughtUp} through a readiness check of its own.
+     * Starts replicating. The caller is responsible for including {@link #isCaughtUp} in a readiness check.
      *
-     * @param isServing whether clients are being served, in which case a peer that joins is not waited for. Called on any thread
+     * <p>Once this load balancer is serving clients, a newly joined peer must not make it unready again. {@code
+     * isCaughtUp} then stays true while that peer's entries are fetched.
+     *
+     * @param isServing tests whether this load balancer is already serving clients; called on any thread
      */
     public void openWithReadiness(BooleanSupplier isServing) {
         open(new TableExchange.Readiness(isServing, roster));
@@ -78,14 +91,18 @@ public final class ReplicatedTable<V> implements AutoCloseable {
         exchange.open(readiness);
     }
 
-    /** Ignores the entries of a peer, and does not acknowledge them, for as long as it fails a check. */
+    /**
+     * Accepts entries only from peers that currently pass {@code check}. Entries from other peers are ignored and not
+     * acknowledged.
+     */
     public void acceptOnlyFrom(Predicate<Member> check) {
         exchange.acceptOnlyFrom(check);
     }
 
     /**
-     * Returns whether the entries of every peer have been fetched since the start or the last pause, except from peers
-     * that have timed out. A peer that joins a load balancer which is already serving does not change the result.
+     * Returns whether this table has fetched the entries of every peer since the process started or last resumed from a
+     * pause. Peers that have timed out are ignored, and so are peers that joined after this load balancer began serving
+     * clients.
      */
     public boolean isCaughtUp() {
         return exchange.isCaughtUp();
@@ -126,7 +143,10 @@ public final class ReplicatedTable<V> implements AutoCloseable {
         return exchange.stateOf(peer);
     }
 
-    /** Sets a listener that runs on the worker after each comparison, when {@link #stateOf} and {@link #isCaughtUp} may have changed. */
+    /**
+     * Sets a listener that runs on the worker each time the table has been compared with a peer's copy. The results of
+     * {@link #stateOf} and {@link #isCaughtUp} may have changed at that point.
+     */
     public void onComparisonEnd(Runnable listener) {
         exchange.onComparisonEnd(listener);
     }
@@ -215,7 +235,8 @@ public final class ReplicatedTable<V> implements AutoCloseable {
                 return;
             }
             Optional<PeerView> view = peers.view();
-            // A peer's failure is recorded before the peer counts as finished, so the order of these copies matters.
+            // Copy "answered" before "failures". A peer's failure is recorded before the peer is added to "answered",
+            // so the opposite order could miss the failure and count the peer as successful.
             Set<String> finished = Set.copyOf(answered);
             Map<String, String> reasons = new HashMap<>(failures);
             localFailure.ifPresent(

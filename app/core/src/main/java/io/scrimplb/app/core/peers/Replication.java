@@ -6,11 +6,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Which load balancers have stored a change.
+ * Reports which load balancers have stored a change.
  *
- * @param on names of those that have it on disk
- * @param missing names of the others, each with a reason such as {@code is away}. They get it later
- * @param isProvisional whether a majority may exist that does not know the change, and may accept a competing one
+ * @param on the names of the load balancers that have the change on disk
+ * @param missing the names of the load balancers that will receive it later, each with a reason such as {@code is away}
+ * @param isProvisional whether a majority may be unaware of the change and could accept a conflicting change
  */
 public record Replication(
         Set<String> on,
@@ -21,12 +21,12 @@ public record Replication(
         missing = Map.copyOf(missing);
     }
 
-    /** Provisional unless more than half have it. */
+    /** Creates a result that is provisional unless more than half of the load balancers have the change. */
     public Replication(Set<String> on, Map<String, String> missing) {
         this(on, missing, on.size() <= missing.size());
     }
 
-    /** As in {@code provisional: saved on 1 of 2: lb-b is away}. */
+    /** Returns a summary such as {@code provisional: saved on 1 of 2: lb-b is away}. */
     public String message() {
         String reasons = missing.entrySet().stream()
                 .map(one -> one.getKey() + " " + one.getValue())

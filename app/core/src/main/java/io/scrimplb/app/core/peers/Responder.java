@@ -59,7 +59,10 @@ final class Responder<Q, A> implements BiConsumer<Member, String> {
         return assembler.add(chunk, question.maxChars());
     }
 
-    /** A request that is resent while it is still in progress must not cause the same work twice. */
+    /**
+     * Registers a request as in progress. Returns false if the request should be dropped, either because it is a resent
+     * copy of a request that is still in progress or because too many requests are in progress.
+     */
     private synchronized boolean admit(Member from, long call, String text) {
         if (inProgress.containsKey(key(from, call))) {
             return false;

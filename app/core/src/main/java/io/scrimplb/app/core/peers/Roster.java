@@ -23,26 +23,38 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The known load balancers: those in the cluster, and those that are away and may come back. They tell each other whom they know, and
- * remember it over restarts. A majority is counted among these. Thread-safe; only {@link #open} and {@link #close} block.
+ * Tracks all known load balancers, both current cluster members and absent members that may return. Majorities are
+ * calculated over this set. Load balancers exchange their rosters and persist them across restarts. Thread-safe; only
+ * {@link #open} and {@link #close} block.
  */
 public final class Roster implements AutoCloseable {
-    /** A load balancer that this process has missed for so long is forgotten. */
+    /** A load balancer is forgotten after this process has seen it absent for this long. */
     static final Duration MAX_AWAY = Duration.ofDays(7);
 
-    /** The same for one that has said that it stops. A machine that is replaced must not make changes provisional for a week. */
+    /**
+     * How long a load balancer stays in the roster after it announces its shutdown.
+     *
+     * <p>A change is reported as provisional unless a majority of the roster has stored it. A retired machine makes
+     * that majority harder to reach, so it is removed much sooner than an unreachable one, which stays for a week.
+     */
     static final Duration MAX_STOPPED = Duration.ofHours(1);
 
-    /** Entries that are kept. Forgotten load balancers make room first, then stopped ones. */
+    /**
+     * Maximum number of entries. Above the limit, entries in the state {@code FORGOTTEN} are evicted first, followed by
+     * those in the state {@code STOPPED}.
+     */
     static final int MAX_ENTRIES = 50;
 
-    /** Each load balancer's roster is a single entry. It is fetched even if it is unchanged, because it carries the sender's clock. */
+    /**
+     * The table through which load balancers exchange their rosters, each as a single entry. A roster is fetched even
+     * if it is unchanged, because the message also carries the sender's current time.
+     */
     private static final TableDefinition<RosterMessage> DEFINITION = TableDefinition.of(
                     "roster", RosterMessage.CODEC.lines(), message -> "roster")
             .withFetch(TableDefinition.Fetch.EVERYTHING)
             .withInterval(Duration.ofSeconds(15));
 
-    /** Time for a new process to take the place of one that it replaces. */
+    /** How long a new process is given to take over from the process that it replaces. */
     static final Duration REPLACEMENT = Duration.ofSeconds(30);
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
@@ -79,7 +91,7 @@ public final class Roster implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** Reads the file, and follows the cluster from now on. */
+    /** Loads the saved roster and starts tracking the cluster. */
     public void open() {
         file.read(RosterMessage.CODEC.decoder()::decode).ifPresent(this::restore);
         peers.watch(Runnable::run, this::viewChanged);
@@ -91,20 +103,25 @@ public final class Roster implements AutoCloseable {
         last.entries().forEach(this::merge);
     }
 
-    /** @param check whether a seed may lead to load balancers that this one has not found; must not block */
+    /**
+     * Sets the check for unreachable seeds.
+     *
+     * @param check tests whether a seed may lead to load balancers that have not been found yet; must not block
+     */
     public synchronized void missesSeed(BooleanSupplier check) {
         missesSeed = check;
     }
 
-    /** The clock for all state that load balancers share. */
+    /** Returns the clock that timestamps all state shared between load balancers. */
     public HybridClock clock() {
         return clock;
     }
 
     /**
-     * Returns whether this load balancer has learned the clocks of the peers that it found when it joined, or has given
-     * up after 5 seconds. Until then, if its own clock is slow, its changes would get timestamps that lose against
-     * earlier changes. The result stays true when further peers join.
+     * Returns whether this load balancer has received the current time from the peers that it found when it joined, or
+     * has given up after 5 seconds. Before that point it has only its own clock. If that clock is behind, a new change
+     * could get an earlier timestamp than an older change and be overridden by it. The result stays true when further
+     * peers join.
      */
     public boolean knowsClocks() {
         return exchange.isCaughtUp();
@@ -113,16 +130,19 @@ public final class Roster implements AutoCloseable {
     private synchronized void viewChanged(PeerView view) {
         String address = address(view.self());
         if (!address.equals(self)) {
-            // This load balancer has moved, so nobody has to wait for its old address.
+            // This load balancer has a new address. Forget the entry for the old address, which would otherwise look
+            // like an absent peer.
             change(one -> one.address().equals(self), State.FORGOTTEN);
             self = address;
-            // The file has to name it, or its next run counts it among those that are away.
+            // Force the roster to be saved with the new address. Otherwise, after a restart, this load balancer could
+            // mistake its own entry for an absent peer.
             saved = List.of();
         }
         present = new HashMap<>();
         view.all().forEach(member -> present.put(address(member), member));
         view.joined().forEach(this::activate);
-        // A new process has the port, so the one before has ended.
+        // Stop tracking a draining process when a new member joins from the same address. The reuse of its port shows
+        // that the old process has exited.
         view.joined()
                 .forEach(member ->
                         finishing.values().removeIf(one -> one.address().equals(address(member))));
@@ -165,10 +185,10 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * This process has replaced another one, which finishes its requests.
+     * Records that this process has replaced another process, which is still draining its requests.
      *
-     * @param runs whether that one still runs; must not block
-     * @param limit its drain time
+     * @param runs tests whether the old process is still running; must not block
+     * @param limit the old process's drain timeout
      */
     public synchronized void replaced(BooleanSupplier runs, Duration limit) {
         finishes("", new Finishing("the process before the last replacement", "", runs), limit);
@@ -191,7 +211,7 @@ public final class Roster implements AutoCloseable {
         entries.replaceAll((address, entry) -> which.test(entry) ? entry.in(state) : entry);
     }
 
-    /** Passes changes on to the disk and the others. */
+    /** Saves the roster and sends it to the other load balancers, if it has changed. */
     private void publish() {
         planExpiries();
         List<Entry> now = List.copyOf(entries.values());
@@ -244,7 +264,7 @@ public final class Roster implements AutoCloseable {
                 .toList();
     }
 
-    /** The host name, with the address if another known load balancer has the same. */
+    /** Returns the host name, followed by the address if another known load balancer has the same name. */
     private String displayName(String name, String address) {
         boolean shared = entries.values().stream()
                 .filter(one -> one.state() != State.FORGOTTEN || !isAbsent(one))
@@ -260,7 +280,7 @@ public final class Roster implements AutoCloseable {
                 .toList();
     }
 
-    /** Names of the load balancers in the cluster, this one included. Sorted. */
+    /** Returns the sorted names of the load balancers in the cluster, including this one. */
     public synchronized List<String> present() {
         return present.values().stream()
                 .map(member -> displayName(member.name(), address(member)))
@@ -268,12 +288,12 @@ public final class Roster implements AutoCloseable {
                 .toList();
     }
 
-    /** Names of the known load balancers that are not in the cluster. Sorted. */
+    /** Returns the sorted names of the known load balancers that are not in the cluster. */
     public synchronized List<String> away() {
         return names(one -> true);
     }
 
-    /** Cluster addresses of the other known load balancers. */
+    /** Returns the cluster addresses of the other known load balancers. */
     public synchronized List<String> otherAddresses() {
         return entries.values().stream()
                 .filter(one -> one.state() != State.FORGOTTEN && !one.address().equals(self))
@@ -281,14 +301,17 @@ public final class Roster implements AutoCloseable {
                 .toList();
     }
 
-    /** Those of {@link #away} that have not said that they stop. They may only be cut off, and still serve clients. */
+    /**
+     * Returns the absent load balancers (see {@link #away}) that did not announce a shutdown. They may just be cut off
+     * by a network partition and still be serving clients.
+     */
     public synchronized List<String> unreachable() {
         return names(one -> one.state() == State.ACTIVE);
     }
 
     /**
-     * Returns the {@link #unreachable} load balancers that are not being replaced by a new process. Each display name is
-     * mapped to the name or address that identifies the load balancer in {@link #forget}.
+     * Returns the load balancers from {@link #unreachable}, except those being replaced by a new process. Each key is a
+     * display name. Its value is the name or address to pass to {@link #forget}.
      */
     public synchronized Map<String, String> lost() {
         Map<String, String> lost = new TreeMap<>();
@@ -303,7 +326,10 @@ public final class Roster implements AutoCloseable {
         return lost;
     }
 
-    /** Those that cannot be asked what they have in flight: the {@link #unreachable} ones, and those that stop and finish their requests. */
+    /**
+     * Returns the load balancers that may still be handling requests but cannot be asked about them. They are either
+     * {@link #unreachable}, or have left the cluster and are still draining.
+     */
     public synchronized List<String> unaccounted() {
         return Stream.concat(
                         unreachable().stream(),
@@ -314,16 +340,20 @@ public final class Roster implements AutoCloseable {
                 .toList();
     }
 
-    /** Whether more than half of the known load balancers are in the cluster. True if it knows no other one. */
+    /**
+     * Returns whether more than half of the known load balancers are in the cluster. Returns true if no other load
+     * balancer is known.
+     */
     public synchronized boolean hasMajority() {
         return absent().size() < Math.max(1, present.size());
     }
 
     /**
-     * Sums up who has stored a change that was made here.
+     * Summarizes which load balancers have stored a local change.
      *
-     * @param stored ids of the other load balancers that have it on disk
-     * @param reasons by id, why others do not have it, such as {@code cannot write it}. This load balancer has it, unless it is named here
+     * @param stored the ids of the peers that have the change on disk
+     * @param reasons the failure reasons by id, such as {@code cannot write it}. The local load balancer is assumed to
+     *     have the change unless it is listed here
      */
     public synchronized Replication replication(Set<String> stored, Map<String, String> reasons) {
         Set<String> on = new HashSet<>();
@@ -338,21 +368,23 @@ public final class Roster implements AutoCloseable {
             }
         });
         if (present.isEmpty()) {
-            // It has not found its cluster, so it cannot tell how many load balancers there are.
+            // Report the change as provisional. This process has not joined the cluster yet, so it cannot tell how many
+            // load balancers make a majority.
             return new Replication(Set.of("this load balancer"), missing, true);
         }
         if (entries.size() == 1 && missesSeed.getAsBoolean()) {
-            // It has never met another one, perhaps because its disk was wiped.
+            // Count an unreachable seed address as a load balancer that lacks the change. The roster lists no peers,
+            // but that may only be because this machine's disk was wiped.
             missing.put("a load balancer at a seed", "cannot be reached");
         }
         return new Replication(on, missing);
     }
 
     /**
-     * No longer counts a load balancer that is away and will not come back. If it does come back, it counts again.
+     * Removes an absent load balancer that is not expected to return. It is added again if it does return.
      *
-     * @param name as {@link #away} has it, or its host name or its cluster address alone
-     * @return whether one of this name is away
+     * @param name a name returned by {@link #away}, a host name or a cluster address
+     * @return whether a matching absent load balancer was found
      */
     public synchronized boolean forget(String name) {
         return forget(absent().stream()
@@ -369,9 +401,9 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Tells the others that this load balancer stops, and closes.
+     * Tells the peers that this load balancer is stopping, and closes the roster.
      *
-     * @param inFlight how long its requests may still take; zero if there are none
+     * @param inFlight how long in-flight requests may still take, or zero if there are none
      */
     public void leave(Duration inFlight) {
         synchronized (this) {
@@ -383,7 +415,9 @@ public final class Roster implements AutoCloseable {
         close();
     }
 
-    /** Tells the others that a new process is about to take this place while this one still serves, and closes. */
+    /**
+     * Tells the peers that a new process is about to take over while this process keeps serving, and closes the roster.
+     */
     public void release() {
         synchronized (this) {
             drainTime = REPLACEMENT;

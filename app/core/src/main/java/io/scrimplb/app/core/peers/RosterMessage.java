@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * All that one {@link Roster} knows, for the other load balancers and for its file.
+ * The complete state of a {@link Roster}, as it is sent to the other load balancers and saved to disk.
  *
- * @param self the cluster address of the writer
- * @param clockMillis the writer's clock, in ms since 1970
- * @param drainMillis how long the writer, which stops, may still have requests in flight; else 0
+ * @param self the cluster address of the sender
+ * @param clockMillis the sender's wall clock time in epoch milliseconds
+ * @param drainMillis if the sender is stopping, how long it may still have requests in flight; otherwise 0
  */
 record RosterMessage(
         String self,
@@ -32,21 +32,25 @@ record RosterMessage(
         self = printable(self);
     }
 
-    /** Of two entries with the same incarnation, that with the later state counts. */
+    /**
+     * The state of a load balancer. When two roster entries for the same load balancer have the same incarnation
+     * number, the one whose state comes later in this enum wins.
+     */
     enum State {
-        /** It runs, or has vanished without a word. */
+        /** The load balancer is running, or has disappeared without notice. */
         ACTIVE,
-        /** It has said that it stops. */
+        /** The load balancer has announced its shutdown. */
         STOPPED,
-        /** It will not come back. */
+        /** The load balancer is not expected to return. */
         FORGOTTEN
     }
 
     /**
-     * One load balancer.
+     * The roster entry of one load balancer.
      *
-     * @param address in the cluster. It identifies the load balancer over restarts, and also after the loss of its disk
-     * @param incarnation grows when it is active again, as in SWIM (Das et al., 2002)
+     * @param address the cluster address, which identifies the load balancer across restarts and even after the loss of
+     *     its disk
+     * @param incarnation incremented each time the load balancer becomes active again, as in SWIM (Das et al., 2002)
      */
     record Entry(String address, String name, long incarnation, State state) {
         static final Comparator<Entry> PRECEDENCE = Comparator.comparingLong(Entry::incarnation)
@@ -63,7 +67,7 @@ record RosterMessage(
         }
     }
 
-    /** Names are shown in terminals. */
+    /** Replaces control characters and limits the length, because names are shown in terminals. */
     static String printable(String untrusted) {
         String text = CONTROL_CHARACTER.matcher(untrusted).replaceAll("?");
         return text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS));

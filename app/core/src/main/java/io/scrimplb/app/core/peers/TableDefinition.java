@@ -14,9 +14,9 @@ import java.util.stream.Stream;
  * Describes the entries of a {@link ReplicatedTable}, and how load balancers exchange them.
  *
  * @param name the prefix of the table's topics; at most 16 characters
- * @param key identifies an entry; never empty
- * @param version returns a number that differs between different entries with the same key, such as a timestamp or a
- *     {@link #hash}. It is only compared for equality
+ * @param key returns an entry's key, which is never empty
+ * @param version returns an entry's version, such as a timestamp or a {@link #hash}. The version must change whenever
+ *     the entry changes. Versions are compared only for equality
  * @param maxEntryChars the maximum length of an encoded entry
  */
 public record TableDefinition<V>(
@@ -32,18 +32,24 @@ public record TableDefinition<V>(
 
     /** Selects the entries that a load balancer fetches from a peer. */
     public enum Fetch {
-        /** The entries that differ from the local ones. An entry that was rejected is fetched again next time. */
+        /**
+         * Fetches the entries that differ from the local ones. An entry that the local storage rejects still differs
+         * afterwards, so it is fetched again each time.
+         */
         DIFFERENCES,
         /** As {@link #DIFFERENCES}, but only if the peer's table has changed since it was last fetched. */
         NEW_DIFFERENCES,
-        /** All entries, because they also report on their sender and are informative even if they are equal. */
+        /**
+         * Fetches all entries, even unchanged ones. Use this when the message itself matters, for example because it
+         * carries the sender's current time.
+         */
         EVERYTHING
     }
 
     /**
-     * @param interval the time between the offers that repair lost messages
-     * @param timeout how long to wait for each answer during a comparison. A load balancer that is catching up then
-     *     stops waiting for that peer
+     * @param interval how often the table is offered to peers for comparison, which makes up for lost messages
+     * @param timeout how long to wait for each answer during a comparison. After a timeout, a load balancer that is
+     *     catching up no longer waits for the silent peer
      */
     public record Timing(Duration interval, Duration timeout) {}
 
@@ -108,7 +114,10 @@ public record TableDefinition<V>(
         return maxEntryChars + Topic.MAX_CHARS;
     }
 
-    /** Exports a prefix of {@code entries} that fits into one message, or else the first entry alone. */
+    /**
+     * Returns as many leading entries as fit into one message, each converted for the peer by {@code storage.export}.
+     * The first entry is always included, even if it is too long by itself.
+     */
     List<V> firstBatch(List<V> entries, TableStorage<V> storage, String peer) {
         List<V> batch = new ArrayList<>();
         int chars = 0;

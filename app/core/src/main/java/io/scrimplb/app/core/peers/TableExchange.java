@@ -31,24 +31,29 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the copies of a table equal (anti-entropy; Demers et al., "Epidemic algorithms for replicated database
- * maintenance", 1987). Changes are pushed at once. Because a push can be lost, each load balancer also compares its
- * copy with that of every peer: when the peer joins, after this process was paused, and when the peer offers digests
- * that differ. Digests are offered at regular intervals, unless the table is empty.
+ * maintenance", 1987).
  *
- * <p>A comparison asks for the digests of the peer's shards, and then fetches each differing shard page by page. A
- * request lists the fingerprints of the local entries in a range of keys, so that only the differing entries are sent.
- * The next page is requested after the previous one is in force, so a large table cannot fill a queue.
+ * <p>Changes are pushed to the peers at once, but a push can be lost. Each load balancer therefore also sends checksums
+ * (digests) of its copy at regular intervals, unless the table is empty. A peer whose own digests differ starts a
+ * comparison. Comparisons also start when a peer joins and after this process was paused.
+ *
+ * <p>A comparison asks for the digest of each of the peer's shards, and fetches the differing shards page by page. Each
+ * page request lists the hashes (fingerprints) of the local entries, so that the peer sends only entries that differ. A
+ * page is applied before the next is requested, so a large table cannot fill a queue.
  *
  * <p>Thread-safe. The private methods run on the worker, unless they say otherwise.
  */
 final class TableExchange<V> {
-    /** Maximum number of fingerprints in a request, which then has about 20 kB. */
+    /** Maximum number of entry hashes in one page request. This limits a request to about 20 kB. */
     private static final int MAX_FINGERPRINTS = 1_000;
 
-    /** Maximum number of entries in a page. All shards of the bans together then have 360 kB in transit. */
+    /**
+     * Maximum number of entries per fetched page. Pages are kept small because all shards of a table are fetched in
+     * parallel. For example, the table of banned clients has at most 360 kB in transit.
+     */
     private static final int MAX_PAGE_ENTRIES = 400;
 
-    /** How often a request is sent at least before it times out. */
+    /** Minimum number of times that an unanswered request is sent before it times out. */
     private static final int ATTEMPTS = 20;
 
     private static final Duration MAX_RESEND_INTERVAL = Duration.ofMillis(500);
@@ -56,17 +61,25 @@ final class TableExchange<V> {
 
     private static final Logger log = LoggerFactory.getLogger(TableExchange.class);
 
-    /** @param mutual asks the peer to start a comparison too, because it may not have noticed that it was away */
+    /**
+     * A request for the checksums of a peer's shards.
+     *
+     * @param mutual asks the peer to fetch the requester's entries too. The peer may not have noticed that the two were
+     *     disconnected, and so may not do that by itself
+     */
     private record DigestRequest(boolean mutual) {}
 
     private record Digests(List<Long> shards) {}
 
     /**
-     * @param after the exclusive start of the range of keys
+     * A request for missing entries within a key range.
+     *
+     * @param after the exclusive start of the range
      * @param last the inclusive end of the range, or empty for the end of the shard
-     * @param known the fingerprints of the entries that the requester has in this range
-     * @param summed whether {@code known} holds only the sum of the fingerprints. The page is then empty, and ends at {@code last} if the
-     *     range is equal, or at {@code after} if it differs
+     * @param known the fingerprints of the requester's own entries in this range
+     * @param summed true to ask only whether the range is equal on both sides. In that case, {@code known} holds just
+     *     the sum of the fingerprints, and the response has no entries. The response's end key gives the result: {@code
+     *     last} means equal, and {@code after} means different
      */
     private record PageRequest(int shard, String after, String last, List<Long> known, boolean summed) {
         PageRequest {
@@ -92,17 +105,23 @@ final class TableExchange<V> {
     /** The IDs of the peers whose entries this load balancer needs before it has caught up. */
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
 
-    /** The number of views that will add to {@link #awaited} when the worker gets to them. */
+    /**
+     * The number of membership changes that are queued for the worker and will add peers to {@link #awaited}. The table
+     * does not count as caught up while any are queued.
+     */
     private final AtomicInteger awaitedViews = new AtomicInteger();
 
     private volatile @Nullable Predicate<Member> trusted;
     private volatile @Nullable Readiness readiness;
     private volatile @Nullable Runnable comparisonListener;
 
-    /** Null while a pause could not make this load balancer miss anything. */
+    /**
+     * Detects that this process was paused and may have missed changes. Null while no detection is needed, for example
+     * when there are no other load balancers.
+     */
     private volatile @Nullable PauseDetector pauses;
 
-    /** Used only by the cluster's thread. */
+    /** Whether the first cluster view has arrived. Used only by the cluster's thread. */
     private boolean viewed;
 
     // Used only by the worker. The keys are the IDs of peers.
@@ -115,10 +134,11 @@ final class TableExchange<V> {
     private Worker.Scheduled pauseChecks = Worker.Scheduled.NONE;
 
     /**
-     * Connects a table to the readiness of its load balancer.
+     * Lets a table take part in deciding whether the load balancer is ready.
      *
-     * @param isCaughtUp whether all shared state is up to date. If so, a peer that joins is not waited for
-     * @param roster knows whether load balancers outside the view may be accepting changes
+     * @param isCaughtUp tells whether all shared state is up to date. If it is, the table does not wait for newly
+     *     joined peers
+     * @param roster tells whether load balancers outside the view may be accepting changes
      */
     record Readiness(BooleanSupplier isCaughtUp, Roster roster) {}
 
@@ -153,7 +173,12 @@ final class TableExchange<V> {
                 definition.codec().decoder().decode(parts[1]));
     }
 
-    /** @param gate null if clients do not wait for this table after a pause */
+    /**
+     * Starts exchanging entries with the peers.
+     *
+     * @param gate the callbacks that make clients wait while this table catches up after a process pause; null if
+     *     clients need not wait
+     */
     void open(@Nullable Readiness gate) {
         readiness = gate;
         pushes.subscribe(worker, this::receivePush);
@@ -178,7 +203,10 @@ final class TableExchange<V> {
         }
     }
 
-    /** Merges entries into the storage, which may then have something to offer. Must be called on the worker. */
+    /**
+     * Merges entries into the storage. If the table was empty, this also starts the timer that periodically sends its
+     * checksums to the peers. Must be called on the worker.
+     */
     CompletableFuture<?> merge(Optional<Member> sender, List<V> entries) {
         CompletableFuture<?> inForce = storage.merge(sender, entries);
         updateOfferTimer();
@@ -228,20 +256,28 @@ final class TableExchange<V> {
         return firstCatchUp;
     }
 
-    /** Runs on any thread. */
+    /** Returns whether the process was paused and the table has not caught up since. May be called on any thread. */
     private boolean isStale() {
         PauseDetector detector = pauses;
         return detector != null && detector.isStale() && needsPauseChecks();
     }
 
-    /** Runs on any thread. */
+    /**
+     * Returns whether to watch for pauses of this process. Pauses matter only if clients must wait for this table to be
+     * up to date, and another load balancer could change the table. May be called on any thread.
+     */
     private boolean needsPauseChecks() {
         Readiness gate = readiness;
         return gate != null
                 && (!peers.otherIds().isEmpty() || !gate.roster().unreachable().isEmpty());
     }
 
-    /** Runs on the cluster's thread, so that the load balancer is not ready between a view and its comparisons. */
+    /**
+     * Handles a membership change.
+     *
+     * <p>This runs on the cluster's thread rather than being queued on the worker. During any queueing delay, the load
+     * balancer could report itself ready although it has not fetched the new peers' entries.
+     */
     private void viewChanged(PeerView view) {
         boolean first = !viewed;
         viewed = true;
@@ -249,7 +285,8 @@ final class TableExchange<V> {
             firstCatchUp.complete(true);
         }
         if (view.joined().isEmpty() && view.left().isEmpty() && !(first && needsPauseChecks())) {
-            // In particular, a single load balancer starts no thread.
+            // No peer joined or left, so there is nothing to do. Returning here also means that a load balancer without
+            // peers never starts the worker's thread.
             return;
         }
         Readiness gate = readiness;
@@ -274,7 +311,8 @@ final class TableExchange<V> {
             stopWaitingFor(peer);
         }
         if (offerTimer != null && !view.joined().isEmpty()) {
-            // All peers are compared now, so the interval starts again.
+            // The table is about to be compared with every peer's copy, so restart the timer for the periodic
+            // comparison.
             offerTimer.cancel();
             offerTimer = null;
         }
@@ -307,14 +345,19 @@ final class TableExchange<V> {
 
     private void offer(List<Shard<V>> shards) {
         if (definition.fetch() == TableDefinition.Fetch.EVERYTHING) {
-            // The peers would fetch the entries regardless of the digests.
+            // Send the entries instead of their digests, because the peers would fetch every entry anyway.
             shards.forEach(shard -> push(shard.entriesAfter("").toList()));
         } else if (shards.stream().anyMatch(shard -> shard.digest() != 0)) {
             offers.send(peers.otherIds().stream().filter(storage::isSharedWith).toList(), digestsOf(shards));
         }
     }
 
-    /** An offer may have been queued during a pause, so it can start a comparison but cannot replace one. */
+    /**
+     * Handles the checksums that a peer sends periodically, and fetches the peer's entries if they differ.
+     *
+     * <p>Matching checksums are not taken as proof that the local table is up to date. The message may be an old one
+     * that was queued while this process was paused.
+     */
     private void receiveOffer(Member sender, Digests offered) {
         withShards(local -> {
             boolean known = definition.fetch() == TableDefinition.Fetch.NEW_DIFFERENCES
@@ -345,7 +388,10 @@ final class TableExchange<V> {
         }
     }
 
-    /** Returns whether the load balancers outside the view could have acknowledged a change without those in it. */
+    /**
+     * Returns whether some load balancers are unreachable and the connected ones do not form a majority. The
+     * unreachable side may then have confirmed changes that this side has not seen.
+     */
     private boolean lacksMajority() {
         Readiness gate = readiness;
         return gate != null
@@ -393,7 +439,8 @@ final class TableExchange<V> {
             return Peers.noAnswer();
         }
         if (request.mutual() && silent.remove(requester.id())) {
-            // The peer has opened the table in the meantime.
+            // This peer did not answer earlier, but its request shows that it has opened the table by now. Try again to
+            // fetch its entries.
             new Comparison(requester).start(false);
         } else if (request.mutual() && others.contains(requester)) {
             compareWith(requester);
@@ -421,7 +468,7 @@ final class TableExchange<V> {
                     .toList();
             List<V> batch = definition.firstBatch(missing, storage, requester.id());
             boolean coversRange = batch.size() == missing.size() && batch.size() < MAX_PAGE_ENTRIES;
-            // An entry that cannot be sent must not hold up the entries after it.
+            // Leave out an entry that is too long to send, so that the peer can still fetch the entries after it.
             boolean tooLong = batch.size() == 1
                     && definition.codec().encoder().apply(batch).length() > definition.maxEntryChars();
             if (tooLong && !reportedLongEntry) {
@@ -453,7 +500,8 @@ final class TableExchange<V> {
         }
 
         private void askForDigests(boolean mutual) {
-            // A peer may lack an optional table for good, so the request is not resent to it.
+            // Do not resend the request if the table is optional and this peer has never answered. The peer may not use
+            // the table at all.
             boolean once = readiness == null && silent.contains(peer.id());
             ask(
                     once ? digestQuestion.withResendInterval(Duration.ZERO) : digestQuestion,
@@ -461,7 +509,9 @@ final class TableExchange<V> {
                     answer -> {
                         digests = answer.shards();
                         if (isStale()) {
-                            // Fetching a large table can take longer than the pause detector waits.
+                            // This process was paused and may have missed changes. Keep it unready until this peer's
+                            // entries have arrived, even if a large table takes longer than the pause detector's
+                            // timeout.
                             awaited.add(peer.id());
                         }
                         if (digests.stream().allMatch(digest -> digest == 0)) {
@@ -493,7 +543,12 @@ final class TableExchange<V> {
                     };
         }
 
-        /** @param mayBeEqual whether to compare a sum first. In a large shard, most ranges are equal */
+        /**
+         * Fetches the next page of a shard from the peer.
+         *
+         * @param mayBeEqual whether to check first, with a single checksum, if the key range differs at all. This saves
+         *     traffic in a large shard, where most ranges are the same on both sides
+         */
         private void fetchPage(int index, Shard<V> local, String after, boolean mayBeEqual) {
             List<V> known = definition.fetch() == TableDefinition.Fetch.EVERYTHING
                     ? List.of()
@@ -522,7 +577,10 @@ final class TableExchange<V> {
             });
         }
 
-        /** A peer that has just joined may still have to prove its credential. */
+        /**
+         * Restarts the comparison once the peer has proved its credential, which can take a moment after it joins.
+         * Gives up after the table's timeout.
+         */
         private void retryUntilTrusted() {
             Duration timeout = definition.timing().timeout();
             if (running.get(peer.id()) != this) {
@@ -553,7 +611,10 @@ final class TableExchange<V> {
                     future.whenCompleteAsync((result, failure) -> runStep(() -> next.accept(future.join())), worker);
         }
 
-        /** A step that fails ends the comparison, so that the next one can start. */
+        /**
+         * Runs a step of this comparison, unless a newer comparison has replaced it. If the step throws, the comparison
+         * is ended so that it does not block later comparisons with the peer.
+         */
         private void runStep(Runnable step) {
             try {
                 if (running.get(peer.id()) == this) {
@@ -561,7 +622,8 @@ final class TableExchange<V> {
                 }
             } catch (RuntimeException | Error e) {
                 end();
-                // The worker logs the failure, whereas the calling future would swallow it.
+                // Rethrow in a worker task, where the failure is logged. If thrown here, it would disappear in a future
+                // that nobody checks.
                 worker.execute(() -> {
                     throw e;
                 });
@@ -572,7 +634,8 @@ final class TableExchange<V> {
             completed.put(peer.id(), this);
             silent.remove(peer.id());
             PauseDetector detector = pauses;
-            // Every peer has to answer after a pause, because the first one may have missed a change too.
+            // After a pause, the table counts as up to date only once it has been fetched from every peer. One peer is
+            // not enough, because that peer may itself have missed a change.
             if (detector != null && completed.size() == others.size() && !lacksMajority()) {
                 detector.caughtUpTo(completed.values().stream()
                         .mapToLong(comparison -> comparison.startMillis)

@@ -35,20 +35,26 @@ public interface TableStorage<V> {
      */
     CompletableFuture<?> merge(Optional<Member> sender, List<V> entries);
 
-    /** Returns a future that completes when all merged entries are on disk, or with the reason why they are not. */
+    /**
+     * Returns a future for saving the merged entries. Its result is empty once all entries are on disk, or holds an
+     * error message if saving fails.
+     */
     default CompletableFuture<Optional<String>> saved() {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
     /**
-     * Returns whether the storage is empty, and will stay empty until the table calls {@link #merge}. The table then
-     * schedules no repairs, so that an unused feature needs no thread.
+     * Returns whether the storage is empty and will stay empty until {@link #merge} is called. While this is true, the
+     * table skips its periodic comparison with the peers, so an unused feature needs no thread.
      */
     default boolean isDormant() {
         return false;
     }
 
-    /** Returns whether entries may be sent to the peer with this ID. Until then, its requests are not answered. */
+    /**
+     * Returns whether entries may be sent to the peer with this ID. While this method returns false, the peer's
+     * requests for entries are not answered.
+     */
     default boolean isSharedWith(String peer) {
         return true;
     }

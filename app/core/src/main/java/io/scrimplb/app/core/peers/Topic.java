@@ -10,20 +10,23 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * The messages of one protocol between load balancers; see {@link Peers#topic}. Sending never blocks, and a message may be lost. Those
- * of one sender that arrive are in order. Thread-safe.
+ * A channel for the messages of one protocol between load balancers; see {@link Peers#topic}. Sending never blocks.
+ * Messages may be lost, but messages from the same sender are never reordered. Thread-safe.
  */
 public final class Topic<M> {
-    /** Longest text of a message. */
+    /** Maximum length of an encoded message. */
     public static final int MAX_CHARS = WireLimits.MESSAGE_CHARS;
 
-    /** Characters of the received messages that may wait for the worker. Further messages are dropped. */
+    /** Maximum total length of the received messages queued for the worker. Additional messages are dropped. */
     static final int MAX_QUEUED_CHARS = 4 << 20;
 
-    /** What a waiting message counts beyond its text, so that empty ones are limited too. */
+    /**
+     * Added to each message's length when the queue size is calculated. Without it, empty messages could queue up
+     * without limit.
+     */
     static final int OVERHEAD_CHARS = 200;
 
-    /** Items that the first message of a list is tried with. */
+    /** Initial number of items per message when a list is split. */
     private static final int FIRST_PART = 32;
 
     private final Peers peers;
@@ -42,10 +45,11 @@ public final class Topic<M> {
     }
 
     /**
-     * Begins to receive, in place of an earlier subscriber.
+     * Subscribes to this topic, replacing any previous subscriber.
      *
-     * @param worker runs decoder and receiver in order. {@code Runnable::run} will do if they are quick and never block
-     * @param receiver gets the sender, whose connection has proved that it is a load balancer, and the message
+     * @param worker runs the decoder and receiver in message order. {@code Runnable::run} is sufficient if they are
+     *     quick and never block
+     * @param receiver called with the sender, which has been authenticated as a load balancer, and the message
      */
     public void subscribe(Executor worker, BiConsumer<Member, M> receiver) {
         peers.subscribe(name, (from, text) -> {
@@ -63,7 +67,7 @@ public final class Topic<M> {
         });
     }
 
-    /** Sends a message to the load balancer with an id. */
+    /** Sends a message to the load balancer with the given id. */
     public void send(String to, M message) {
         send(List.of(to), message);
     }
@@ -79,15 +83,16 @@ public final class Topic<M> {
     }
 
     /**
-     * Sends a list in as many messages as {@link #MAX_CHARS} demands; none for an empty list.
+     * Sends a list, split into messages of at most {@link #MAX_CHARS}. Nothing is sent for an empty list.
      *
-     * @param message makes a message of a part of the list
+     * @param message creates the message for a sublist
      */
     public <T> void sendSplit(Collection<String> to, List<T> items, Function<List<T>, M> message) {
         if (to.isEmpty() || items.isEmpty()) {
             return;
         }
-        // Each part is sized by the one before, so that a long list is never encoded as a whole.
+        // Split the list into parts that each fit into a message. Guess how many items fit from the previous part, to
+        // avoid encoding the whole list just to measure it.
         int count = FIRST_PART;
         for (int from = 0; from < items.size(); ) {
             count = Math.min(count, items.size() - from);

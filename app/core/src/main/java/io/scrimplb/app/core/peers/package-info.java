@@ -1,6 +1,7 @@
 /**
- * Messages between the load balancers of a cluster. {@link io.scrimplb.app.core.peers.Peers} is the only way to
- * them. State that they share is kept in a {@link io.scrimplb.app.core.peers.ReplicatedTable}.
+ * Messaging between the load balancers of a cluster. All messages to other load balancers go through {@link
+ * io.scrimplb.app.core.peers.Peers}. State that the load balancers share is kept in a {@link
+ * io.scrimplb.app.core.peers.ReplicatedTable}.
  */
 @NullMarked
 package io.scrimplb.app.core.peers;

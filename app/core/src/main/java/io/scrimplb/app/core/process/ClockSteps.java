@@ -7,10 +7,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices when the clock of this machine was set, as NTP does after a boot without a battery-backed clock. Not thread-safe.
+ * Detects jumps of the system clock, such as when NTP sets it after a machine without a battery-backed clock has
+ * booted. Not thread-safe.
  */
 public final class ClockSteps {
-    /** Smaller steps do no harm, and may only be a pause between reading the two clocks. */
+    /**
+     * The smallest clock jump that is reported. A smaller jump is harmless, and may be just a delay between reading the
+     * wall clock and reading the monotonic clock.
+     */
     static final Duration SMALLEST = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClockSteps.class);
@@ -19,7 +23,9 @@ public final class ClockSteps {
     private long lastNanos;
 
     /**
-     * @param time of the clock that may be set
+     * Creates a detector.
+     *
+     * @param time the current wall clock time
      * @param nanos {@link System#nanoTime} at the same moment
      */
     public ClockSteps(Instant time, long nanos) {
@@ -27,7 +33,9 @@ public final class ClockSteps {
         lastNanos = nanos;
     }
 
-    /** How far the clock was set since the last call, negative if back. Empty if it was not set. */
+    /**
+     * Returns how far the clock has jumped since the last call, or empty if it has not. A backward jump is negative.
+     */
     public Optional<Duration> next(Instant time, long nanos) {
         Duration step = Duration.between(lastTime, time).minusNanos(nanos - lastNanos);
         lastTime = time;
@@ -35,7 +43,7 @@ public final class ClockSteps {
         return step.abs().compareTo(SMALLEST) < 0 ? Optional.empty() : Optional.of(step);
     }
 
-    /** Logs a step and returns it. */
+    /** Logs a warning that the system clock jumped by the given amount, and returns that amount. */
     public static Duration logged(Duration step) {
         LOG.warn(
                 "the clock of this machine was set {} s {}",

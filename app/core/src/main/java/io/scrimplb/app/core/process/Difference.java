@@ -15,12 +15,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has changed between two sequences. Equal elements are skipped quickly, so work that follows a change need not grow with what stays.
- * An element that was replaced is in both lists.
+ * The elements that were removed and added between two versions of a sequence. A replaced element appears in both
+ * lists. Callers use this to process only what has changed.
  */
 public record Difference<T>(List<T> removed, List<T> added) {
 
-    /** @param order of both sequences. If they are not sorted, some elements that have stayed may count as replaced */
+    /**
+     * Compares two sorted sequences.
+     *
+     * @param order the sort order of both sequences. If they are not sorted, some unchanged elements may be reported as
+     *     replaced
+     */
     public static <T> Difference<T> between(Iterable<T> before, Iterable<T> after, Comparator<? super T> order) {
         Difference<T> found = new Difference<>(new ArrayList<>(), new ArrayList<>());
         if (before == after) {
@@ -49,13 +54,13 @@ public record Difference<T>(List<T> removed, List<T> added) {
         return found;
     }
 
-    /** For sequences that are sorted by a key. */
+    /** Compares two sequences that are sorted by the given key. */
     public static <T, K extends Comparable<K>> Difference<T> by(
             Function<T, K> key, Iterable<T> before, Iterable<T> after) {
         return between(before, after, Comparator.comparing(key));
     }
 
-    /** The keys for which two maps do not have equal values. */
+    /** Returns the keys that were added, removed or mapped to a different value. */
     public static <K> Set<K> keys(Map<K, ?> before, Map<K, ?> after) {
         Set<K> keys = new HashSet<>();
         if (before != after) {
@@ -69,7 +74,7 @@ public record Difference<T>(List<T> removed, List<T> added) {
         return keys;
     }
 
-    /** The keys of all elements that were removed or added. */
+    /** Returns the keys of all removed and added elements. */
     public <K> Set<K> keys(Function<T, K> key) {
         return Stream.concat(removed.stream(), added.stream())
                 .map(key)

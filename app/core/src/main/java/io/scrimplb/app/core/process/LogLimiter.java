@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Limits the log lines that members, clients or applications can cause: a fixed number in each window, and one more that counts the rest.
- * Thread-safe.
+ * Rate-limits log messages that members, clients or applications can trigger. It allows a fixed number per window and
+ * then logs how many were suppressed. Thread-safe.
  */
 public final class LogLimiter {
     public static final int LINES = 20;
@@ -22,12 +22,16 @@ public final class LogLimiter {
     private int used;
     private int withheld;
 
-    /** Allows {@link #LINES} in each {@link #WINDOW}. */
+    /** Creates a limiter that allows {@link #LINES} messages per {@link #WINDOW}. */
     public LogLimiter(Logger log, String what) {
         this(log, what, LINES, WINDOW);
     }
 
-    /** @param what subject of the lines, in the plural */
+    /**
+     * Creates a limiter.
+     *
+     * @param what a plural noun phrase that describes the messages
+     */
     public LogLimiter(Logger log, String what, int lines, Duration window) {
         this.log = log;
         this.what = what;
@@ -35,7 +39,7 @@ public final class LogLimiter {
         this.window = window;
     }
 
-    /** Whether one more line may be logged now. Counts it if not. */
+    /** Returns whether another message may be logged now. If not, the message is counted as suppressed. */
     public synchronized boolean take(Instant now) {
         tick(now);
         if (start == null) {
@@ -49,9 +53,10 @@ public final class LogLimiter {
         return false;
     }
 
-    /** Ends a window that is over, and logs how many lines were suppressed in it. */
+    /** Closes the current window if it has expired, and logs the number of suppressed messages. */
     public synchronized void tick(Instant now) {
-        // If the clock was set back, the window ends at once. Otherwise the log could stay silent for long.
+        // Do nothing while the rate-limit window is still running. Treat it as over if the clock was set back to before
+        // its start, or messages would be suppressed until the clock caught up.
         if (start == null || (now.isBefore(start.plus(window)) && !now.isBefore(start))) {
             return;
         }
@@ -63,7 +68,7 @@ public final class LogLimiter {
         withheld = 0;
     }
 
-    /** When {@link #tick} has a line to log. */
+    /** Returns when {@link #tick} next needs to be called, or empty if no messages have been suppressed. */
     public synchronized Optional<Instant> due() {
         return start == null || withheld == 0 ? Optional.empty() : Optional.of(start.plus(window));
     }

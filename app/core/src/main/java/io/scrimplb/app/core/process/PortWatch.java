@@ -19,45 +19,52 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Finds out whether programs listen, without a connection that they would see. For this machine it reads the {@link SocketTable}. For other
- * hosts, and for a port that the table lacks, it uses the {@link Prober}. For a UDP port only the table counts, so one of
- * another host is never silent. Thread-safe.
+ * Checks whether programs are listening on their ports, without making a connection that the programs would notice.
+ * Thread-safe.
  *
- * @param <T> names a program
+ * <p>Local ports are looked up in the kernel's {@link SocketTable}. A TCP port that is not listed there, or is on
+ * another host, is tested with the {@link Prober}.
+ *
+ * <p>A UDP port on another host cannot be checked, and is assumed to be open.
+ *
+ * @param <T> the key that identifies a program
  */
 public final class PortWatch<T> {
-    /** Between two looks at a program that listens. */
+    /** Interval between checks of a program that is listening. */
     static final Duration PERIOD = Duration.ofSeconds(5);
 
-    /** A program counts as listening for so long without a look at the table, while the numbers of this machine's sockets stay the same. */
+    /** How long a successful socket table lookup is reused while the machine's socket counts stay the same. */
     private static final Duration UNCHANGED = Duration.ofSeconds(20);
 
-    /** Between two looks at one that does not listen. */
+    /** Interval between checks of a program that is not listening. */
     static final Duration WHILE_MISSING = Duration.ofSeconds(2);
 
-    /** Between two probes of another host, whatever it answers. Firewalls count them: {@code ufw limit} refuses the sixth in 30 s. */
+    /**
+     * Interval between probes of a remote host, regardless of the result. Firewalls rate-limit connections; {@code ufw
+     * limit} rejects the sixth within 30 s.
+     */
     static final Duration OTHER_HOST = Duration.ofSeconds(8);
 
-    /** Programs to which one {@link #look} connects. With many, each has its turn less often. */
+    /** Maximum number of programs probed per {@link #look}. If there are more, each is probed less often. */
     static final int MAX_PROBED = 32;
 
-    /** Enough for a lost packet, which is sent again after 1 s. */
+    /** The connect timeout, which allows for one retransmission after 1 s. */
     private static final Duration CONNECT = Duration.ofMillis(1_500);
 
-    /** One miss may be a restart. */
+    /** Number of failed checks before a program is reported. A single failure may just be a restart. */
     private static final int MISSES = 2;
 
     /**
-     * Why a program cannot be reached.
+     * Describes why a program is unreachable.
      *
-     * @param instead another address of this machine at which its port is open
+     * @param instead another local address on which the same port is open, if any
      */
     public record Silence(Prober.Result result, Optional<InetAddress> instead) {}
 
     /**
-     * Where a program has to listen.
+     * The addresses on which a program is expected to listen.
      *
-     * @param addresses one of them is enough; a wildcard stands for any address of this machine
+     * @param addresses alternatives, of which one is sufficient; a wildcard matches any local address
      */
     public record Place(List<InetSocketAddress> addresses, boolean udp) {}
 
@@ -69,7 +76,10 @@ public final class PortWatch<T> {
         int misses;
         boolean done;
 
-        /** The {@link SocketTable#counts} when the table had it last, and that time. */
+        /**
+         * The value of {@link SocketTable#counts} at the time this target was last found in the socket table. That time
+         * is stored in {@code listedNanos}.
+         */
         String counts = "";
 
         long listedNanos;
@@ -92,13 +102,17 @@ public final class PortWatch<T> {
     private boolean skipped;
     private CompletableFuture<?> probing = CompletableFuture.completedFuture(true);
 
-    /** @param once whether to leave a program alone after it has answered */
+    /**
+     * Creates a watch.
+     *
+     * @param once whether to stop checking a program once it has been found listening
+     */
     public PortWatch(Function<T, Place> places, boolean once) {
         this.places = places;
         this.once = once;
     }
 
-    /** Whether an address belongs to this machine. */
+    /** Returns whether an address belongs to this machine. */
     public static boolean isLocal(InetAddress address) {
         try {
             return address.isLoopbackAddress()
@@ -109,12 +123,14 @@ public final class PortWatch<T> {
         }
     }
 
-    /** The programs that do not listen. A live view. */
+    /** Returns a live view of the programs that are not listening. */
     public Map<T, Silence> silent() {
         return Collections.unmodifiableMap(silent);
     }
 
-    /** Whether a {@link #look} at the same programs as before has anything to do or to tell. */
+    /**
+     * Returns whether {@link #look} has anything to check or report now. Assumes that the set of programs is unchanged.
+     */
     public synchronized boolean isBusy(long nowNanos) {
         for (Target target : targets.values()) {
             if (!target.done && nowNanos - target.dueNanos >= 0) {
@@ -125,9 +141,10 @@ public final class PortWatch<T> {
     }
 
     /**
-     * Looks at those that are due, and forgets all that are not named. Call it about once a second. Never waits for the network.
+     * Checks the programs that are due and forgets all programs not in {@code wanted}. Call this about once a second.
+     * It never blocks on the network.
      *
-     * @return completed when the results are in
+     * @return a future that completes when the results are available
      */
     public synchronized CompletableFuture<?> look(Set<T> wanted, long nowNanos) {
         targets.keySet().retainAll(wanted);
@@ -153,7 +170,8 @@ public final class PortWatch<T> {
             }
             target.counts = "";
             if (isInTables(target, tables)) {
-                // A UDP socket can stop listening without a change of the numbers.
+                // Remember the kernel's socket counts, so that the lookup can be skipped while they stay the same. Do
+                // this only for TCP, because a UDP socket can stop listening without changing the counts.
                 target.counts = target.udp ? "" : counts;
                 target.listedNanos = nowNanos;
                 found(program, target, Prober.Result.LISTENING, nowNanos);
@@ -171,7 +189,12 @@ public final class PortWatch<T> {
         return probing;
     }
 
-    /** @param tables those that this look has read. The second is read only if the first lacks a program */
+    /**
+     * Returns whether the socket tables contain a listener for the target.
+     *
+     * @param tables caches the tables read during this check. The IPv6 table is read only if the IPv4 table has no
+     *     match
+     */
     private static boolean isInTables(Target target, Map<String, Map<Integer, List<InetAddress>>> tables) {
         if (target.local.isEmpty()) {
             return false;
@@ -224,7 +247,8 @@ public final class PortWatch<T> {
             silent.remove(program);
             target.misses = 0;
             target.done = once;
-            // All at the same time, so that one reading of the table serves them.
+            // Schedule the next check at a multiple of the period. All programs then become due together and share one
+            // read of the kernel's socket table.
             long period = (target.local.isEmpty() ? OTHER_HOST : PERIOD).toNanos();
             target.dueNanos = nowNanos + period - Math.floorMod(nowNanos, period);
         } else if (++target.misses >= MISSES) {

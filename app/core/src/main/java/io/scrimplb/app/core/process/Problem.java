@@ -15,12 +15,13 @@ import java.util.function.UnaryOperator;
  * Something that an operator has to fix. The API, the commands, the console and alerts all render this record. Create
  * one with {@link ProblemCode#about} or {@link ProblemCode#of}.
  *
- * @param arguments the values for the templates of the code, by parameter name
+ * @param arguments the values to insert into the problem code's text templates, keyed by parameter name
  * @param since when the problem was first seen, or {@link #UNDATED}
- * @param causes the problems that lead to this one. Their messages and hints are shown before its own
+ * @param causes the problems that lead to this one. Their messages and hints are shown first
  * @param key distinguishes problems that have the same subject and condition; usually empty
  * @param endpoint the endpoint that is at fault, or empty
- * @param reporter the handle of the only member that can observe the problem; empty if this process observes it
+ * @param reporter if only one other member can observe the problem, that member's handle. Empty if this process
+ *     observes the problem itself
  */
 public record Problem(
         ProblemCode code,
@@ -33,16 +34,16 @@ public record Problem(
         String endpoint,
         String reporter) {
 
-    /** The condition of an application that serves nobody. */
+    /** The condition of an application that cannot serve any requests. */
     public static final String DOWN = "down";
 
-    /** The condition of an application that works without one of its endpoints. */
+    /** The condition of an application that still works although one of its endpoints is unavailable. */
     public static final String DEGRADED = "degraded";
 
-    /** The condition of an application whose clients get errors although its endpoints seem fit. */
+    /** The condition of an application whose clients get errors although its endpoints appear healthy. */
     public static final String FAILING = "failing";
 
-    /** The condition of an application with a version that was rolled back or stands in. */
+    /** The condition of an application with a version that was rolled back or is serving as a fallback. */
     public static final String VERSION = "version";
 
     /** The condition of a machine that does not answer or is gone. */
@@ -54,16 +55,18 @@ public record Problem(
     /** The condition of a port whose clients get the self-signed certificate, because there is no other. */
     public static final String SELF_SIGNED = "self-signed";
 
-    /** The condition of a list that leaves problems out. */
+    /** The condition reported when a list of problems has been truncated. */
     public static final String FULL = "full";
 
-    /** The condition of an application whose paths answer 503, because it is gone or its definition cannot be read. */
+    /**
+     * The condition of an application that is gone or has an unreadable definition. Requests for its paths get a 503.
+     */
     public static final String CLOSED = "closed";
 
     /** The value of {@link #since} until the problem is added to {@link Problems}. */
     public static final Instant UNDATED = Instant.MIN;
 
-    /** Errors first, then the oldest. */
+    /** Sorts errors before warnings, and older problems first. */
     public static final Comparator<Problem> ORDER =
             Comparator.comparing(Problem::severity).thenComparing(Problem::since);
 
@@ -71,7 +74,10 @@ public record Problem(
     public static final String NAME = "name";
     public static final String MACHINE = "machine";
 
-    /** The parameter with which a problem of a container or a definition names the affected application. */
+    /**
+     * The template parameter for the name of the affected application. It is used in problems about a container or a
+     * definition.
+     */
     public static final String APPLICATION = "application";
 
     /** The most severe comes first. */
@@ -79,9 +85,9 @@ public record Problem(
         /** Clients get errors, or something is exposed. */
         ERROR,
         WARNING,
-        /** A check of {@code scrimp doctor} was inconclusive. The status never has this severity. */
+        /** A check of {@code scrimp doctor} was inconclusive. Only that command uses this severity. */
         UNKNOWN,
-        /** A check of {@code scrimp doctor} passed. The status never has this severity. */
+        /** A check of {@code scrimp doctor} passed. Only that command uses this severity. */
         OK;
 
         public String label() {
@@ -121,7 +127,12 @@ public record Problem(
         return new Problem(code, severity, subject, arguments, since, causes, newKey, endpoint, reporter);
     }
 
-    /** Returns a copy that gets an alert of its own. Use it only for a problem whose message never changes. */
+    /**
+     * Returns a copy of this problem that triggers its own alert. Normally, problems with the same subject and
+     * condition share one alert.
+     *
+     * <p>Use this only if the message text is constant, because each new text would count as a new problem.
+     */
     public Problem withOwnAlert() {
         return withKey(Integer.toHexString(message().hashCode()));
     }
@@ -134,7 +145,10 @@ public record Problem(
         return new Problem(code, severity, subject, arguments, since, causes, key, endpoint, handle);
     }
 
-    /** Returns a copy whose texts, and those of its causes, name this machine unless they name one already. */
+    /**
+     * Returns a copy that uses the given machine name in its texts and in the texts of its causes. A problem that
+     * already has a machine name keeps that name.
+     */
     public Problem withMachine(String machine) {
         List<Problem> located = new ArrayList<>();
         for (Problem cause : causes) {
@@ -158,7 +172,10 @@ public record Problem(
         return new Problem(code, severity, subject, values, since, causes, key, endpoint, reporter);
     }
 
-    /** Returns whether the problem has this code, even if it was received from another process. */
+    /**
+     * Returns whether the problem has this code. Codes are compared by id, so this also works for a problem received
+     * from another process.
+     */
     public boolean is(ProblemCode other) {
         return code.id().equals(other.id());
     }
@@ -172,7 +189,7 @@ public record Problem(
         return severity == Severity.ERROR;
     }
 
-    /** Returns the subject as the field {@code object} of the admin API shows it. */
+    /** Returns the subject, formatted for the admin API's {@code object} field. */
     public String object() {
         return subject.toString();
     }
@@ -182,7 +199,10 @@ public record Problem(
         return code.definition().condition();
     }
 
-    /** Returns a value that is equal on all load balancers that see the problem, for as long as it lasts. */
+    /**
+     * Returns a key that identifies this problem. The key is the same on every load balancer that sees the problem, and
+     * does not change while the problem lasts.
+     */
     public String identity() {
         boolean stable = !state().isEmpty() || !key.isEmpty();
         String place = stable && !subject.name().isEmpty() ? object() : object() + '\n' + summary();
@@ -247,7 +267,8 @@ public record Problem(
             String parameter = template.substring(open + 1, close);
             String fallback = parameter.equals(NAME) ? subject.name() : open == 0 ? "This machine" : "this machine";
             text.append(template, position, open).append(arguments.getOrDefault(parameter, fallback));
-            // A quoted error may bring its own final punctuation.
+            // If the inserted argument already ends a sentence, as an error message may, skip the period that follows
+            // it in the template.
             boolean ended = !text.isEmpty() && ".?!".indexOf(text.charAt(text.length() - 1)) >= 0;
             position = close + (ended && template.startsWith(".", close + 1) ? 2 : 1);
         }

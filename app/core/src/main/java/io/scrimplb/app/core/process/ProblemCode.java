@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A kind of {@link Problem}. Each module declares its codes as the constants of an enum, its catalogue, from which the
- * reference page {@code problems.md} is generated. The name of a constant is part of the API.
+ * A kind of {@link Problem}. Each module declares its codes in an enum, called its catalogue. The reference page {@code
+ * problems.md} is generated from these enums. The name of a constant is part of the API.
  */
 public interface ProblemCode {
 
@@ -53,8 +53,10 @@ public interface ProblemCode {
     }
 
     /**
-     * The code of a problem that another process has rendered. That process may run a version with other codes, so its
-     * summary, message and hint are passed as the three arguments.
+     * The code of a problem received from another process.
+     *
+     * <p>The sender may run a different version, with text templates that this process lacks. It therefore sends the
+     * summary, message and hint as finished text, and this code displays them unchanged.
      */
     record Received(String name, Definition definition) implements ProblemCode {
 
@@ -63,7 +65,7 @@ public interface ProblemCode {
         }
     }
 
-    /** A part of the program that has codes of its own. */
+    /** A part of the program that defines its own problem codes. */
     interface Catalogue {
         /** Returns the codes. It is called only when needed, so that the catalogue is not loaded at startup. */
         default List<ProblemCode> problemCodes() {
@@ -98,12 +100,18 @@ public interface ProblemCode {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Creates a problem whose subject has no name, because a machine has only one subject of that kind. */
+    /**
+     * Creates a problem whose subject needs no name. Use this for subjects that a machine has only one of, such as its
+     * configuration file.
+     */
     default Problem of(Object... arguments) {
         return about("", arguments);
     }
 
-    /** Creates a problem of the named subject. It reads no clock: {@link Problems} records when it was first seen. */
+    /**
+     * Creates a problem about the named subject. The problem has no timestamp yet; the {@link Problems} class records
+     * when it is first seen.
+     */
     default Problem about(String subjectName, Object... arguments) {
         Definition definition = definition();
         List<String> parameters = definition.parameters();

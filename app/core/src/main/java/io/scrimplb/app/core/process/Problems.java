@@ -8,20 +8,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The present problems of one source. A problem that lasts, with the same subject and the same condition or else message, keeps its first time. Thread-safe. */
+/**
+ * Holds the current problems of one source. An ongoing problem keeps the time at which it was first seen. Problems are
+ * matched by subject and condition, or by subject and message if they have no condition. Thread-safe.
+ */
 public final class Problems implements Supplier<List<Problem>> {
-    /** Problems that {@link #report} keeps. The oldest makes room. */
+    /** Maximum number of problems kept by {@link #report}. The oldest is evicted first. */
     static final int MAX_REPORTED = 20;
 
     /** How long {@link #recent} shows a problem. */
     public static final Duration RECENT = Duration.ofMinutes(10);
 
-    /** What one call of {@link #set} has changed, for a source that logs it. */
+    /** The problems that began and ended in one call to {@link #set}, for sources that log them. */
     public record Change(List<Problem> begun, List<Problem> ended) {}
 
     private Map<String, Problem> present = new LinkedHashMap<>();
 
-    /** Takes everything that is wrong now. Keeps the order, and drops repetitions. */
+    /** Replaces the current problems, preserving their order and dropping duplicates. */
     public synchronized Change set(Collection<Problem> all) {
         if (all.isEmpty() && present.isEmpty()) {
             return new Change(List.of(), List.of());
@@ -37,7 +40,10 @@ public final class Problems implements Supplier<List<Problem>> {
         return change;
     }
 
-    /** Adds a problem whose end nobody reports, or renews its time. For a source that does not call {@link #set}. */
+    /**
+     * Records a one-off problem, for which nothing will signal that it is over. Reporting the same problem again
+     * updates its timestamp. A source should use either this method or {@link #set}.
+     */
     public synchronized void report(Problem problem) {
         String key = problem.identity();
         present.remove(key);
@@ -47,7 +53,7 @@ public final class Problems implements Supplier<List<Problem>> {
         }
     }
 
-    /** The problems that were {@link #report reported} within the last {@link #RECENT}. */
+    /** Returns the problems passed to {@link #report} whose age is at most {@link #RECENT}. */
     public List<Problem> recent(Instant now) {
         return get().stream()
                 .filter(problem -> !problem.since().plus(RECENT).isBefore(now))

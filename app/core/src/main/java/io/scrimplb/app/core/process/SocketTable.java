@@ -41,21 +41,21 @@ public final class SocketTable {
     /**
      * One socket.
      *
-     * @param userId of the user who opened it
+     * @param userId the id of the user who opened the socket
      */
     public record Entry(InetSocketAddress local, InetSocketAddress remote, String userId, String inode) {}
 
-    /** Whether this system has the tables. */
+    /** Returns whether the socket tables are readable on this system. */
     public static boolean isAvailable() {
         return Files.isReadable(TABLES.resolve("tcp"));
     }
 
-    /** The TCP sockets that listen on a port. Empty if the tables cannot be read. */
+    /** Returns the TCP sockets listening on a port, or an empty list if the tables cannot be read. */
     public static List<Entry> listeners(int port) {
         return listeners(port, false);
     }
 
-    /** The same for either protocol. A UDP socket listens if it is not connected. */
+    /** Returns the TCP or UDP sockets listening on a port. An unconnected UDP socket counts as listening. */
     public static List<Entry> listeners(int port, boolean udp) {
         return listeners(tables(udp)).stream()
                 .filter(entry -> entry.local().getPort() == port)
@@ -66,7 +66,10 @@ public final class SocketTable {
         return udp ? List.of("udp", "udp6") : List.of("tcp", "tcp6");
     }
 
-    /** The sockets that listen in some of the {@link #tables}. Each takes up to a millisecond. Empty if one cannot be read. */
+    /**
+     * Returns the listening sockets in the given {@link #tables}, or an empty list if any table cannot be read. Reading
+     * a table takes up to a millisecond.
+     */
     static List<Entry> listeners(List<String> tables) {
         List<Entry> found = new ArrayList<>();
         for (String table : tables) {
@@ -74,25 +77,29 @@ public final class SocketTable {
                 found.addAll(
                         table.startsWith("udp")
                                 ? read(table, columns -> columns[STATE].equals(UNCONNECTED), false)
-                                // The listeners come first. After them, the table has a line for every connection of
-                                // the host.
+                                // Stop reading after the listeners, which come first. The rest of the table has a line
+                                // for every connection on this host.
                                 : read(table, columns -> columns[STATE].equals(LISTENING), true));
             } catch (IOException e) {
-                // A part of the listeners would mislead.
+                // Return nothing rather than a partial list, which callers would take for the complete set of
+                // listeners.
                 return List.of();
             }
         }
         return found;
     }
 
-    /** The listeners that may get a connection to an address of this host. As in the kernel, an exact address beats a wildcard. */
+    /**
+     * Returns the TCP listeners that could receive a connection to a local address. As in the kernel, an exact match
+     * takes precedence over a wildcard.
+     */
     public static List<Entry> listeners(InetSocketAddress target) {
         return listeners(target, false);
     }
 
     /**
-     * Whether it is sure that no program gets the datagrams for an address. Only an address of this machine can be sure, because an
-     * application need not answer a datagram.
+     * Returns true if the UDP port at this address is known to be closed. Only local addresses can be checked. Probing
+     * a remote port would be inconclusive, because an application need not respond to a datagram.
      */
     public static boolean isUdpPortClosed(InetSocketAddress target) {
         return isAvailable()
@@ -100,7 +107,7 @@ public final class SocketTable {
                 && listeners(target, true).isEmpty();
     }
 
-    /** As {@link #listeners(InetSocketAddress)}, for either protocol. */
+    /** Like {@link #listeners(InetSocketAddress)}, for TCP or UDP. */
     public static List<Entry> listeners(InetSocketAddress target, boolean udp) {
         List<Entry> all = listeners(target.getPort(), udp);
         InetAddress host = target.getAddress();
@@ -117,16 +124,20 @@ public final class SocketTable {
                 : exact;
     }
 
-    /** The UDP sockets for IPv4. */
+    /** Returns all IPv4 UDP sockets. */
     public static List<Entry> datagramSockets() throws IOException {
         return read("udp", columns -> true, false);
     }
 
-    /** @param first whether the wanted lines come before all others */
+    /**
+     * Reads the matching entries of a table.
+     *
+     * @param first whether the matching lines come first, so that reading can stop at the first mismatch
+     */
     private static List<Entry> read(String table, Predicate<String[]> wanted, boolean first) throws IOException {
         List<Entry> found = new ArrayList<>();
         try (BufferedReader lines = Files.newBufferedReader(TABLES.resolve(table), StandardCharsets.US_ASCII)) {
-            // The headings.
+            // Skip the header line.
             lines.readLine();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 String[] columns = line.strip().split(" +", -1);
@@ -138,16 +149,15 @@ public final class SocketTable {
                 }
             }
         } catch (NoSuchFileException e) {
-            // Another system than Linux, or no IPv6.
+            // This system is not Linux or has no IPv6.
             return List.of();
         }
         return found;
     }
 
-    /** The host is written as words of 32 bits in the byte order of the processor, such as {@code 0100007F:2516}. */
     /**
-     * The numbers of sockets by kind, as a text that only serves for comparing; empty if they are unknown. Much cheaper than a table, for which
-     * the kernel searches all its hash buckets.
+     * Returns the socket counts by kind as an opaque string for comparison, or an empty string if they are unknown.
+     * This is much cheaper than reading a table, which makes the kernel scan all its hash buckets.
      */
     static String counts() {
         StringBuilder counts = new StringBuilder();
@@ -159,12 +169,13 @@ public final class SocketTable {
                     counts.append(line, 0, end < 0 ? line.length() : end);
                 }
             } catch (IOException e) {
-                // Another system than Linux, or no IPv6.
+                // This system is not Linux or has no IPv6.
             }
         }
         return counts.toString();
     }
 
+    /** Parses an address, which the kernel prints as hexadecimal 32-bit words in the byte order of the machine. */
     private static InetSocketAddress address(String text) throws UnknownHostException {
         int colon = text.indexOf(':');
         ByteBuffer host = ByteBuffer.allocate(colon / 2).order(ByteOrder.nativeOrder());

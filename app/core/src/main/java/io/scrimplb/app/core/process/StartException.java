@@ -1,10 +1,10 @@
 package io.scrimplb.app.core.process;
 
-/** The process cannot start. The message is one line: what happened, where, and what to do. */
+/** Thrown if the process cannot start. The one-line message says what happened, where, and how to fix it. */
 public final class StartException extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** Decides the exit code. */
+    /** The category of the failure, which determines the exit code. */
     public enum Kind {
         /** Neither the configuration nor a port is the cause. */
         FAILED,

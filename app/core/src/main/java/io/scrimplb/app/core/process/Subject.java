@@ -1,15 +1,19 @@
 package io.scrimplb.app.core.process;
 
 /**
- * What has a problem.
+ * The object that a problem is about.
  *
- * @param kind such as {@code application} or {@code virtual IP}
- * @param name such as {@code blog}; empty if there is only one of this kind
+ * @param kind the type of object, such as {@code application} or {@code virtual IP}
+ * @param name the object's name, such as {@code blog}; empty if there is only one object of this kind
  */
 public record Subject(String kind, String name) {
     public static final String APPLICATION = "application";
 
-    /** A file in {@code application-config-dir}. The name is that of an application that goes on with its last valid content, or empty. */
+    /**
+     * The subject kind for a problem with a file in {@code application-config-dir}. If an application is still being
+     * served from the file's last valid content, the subject is named after that application. Otherwise the name is
+     * empty.
+     */
     public static final String APPLICATION_FILE = "application-config-dir";
 
     public boolean isApplication() {
@@ -20,7 +24,7 @@ public record Subject(String kind, String name) {
         return new Subject(APPLICATION, name);
     }
 
-    /** As the status shows it, such as {@code application blog}. */
+    /** Returns the subject as shown in the status, such as {@code application blog}. */
     @Override
     public String toString() {
         return name.isEmpty() ? kind : kind + " " + name;

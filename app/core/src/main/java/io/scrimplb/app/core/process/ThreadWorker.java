@@ -15,9 +15,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link Worker} with a real thread and real time. */
+/** A {@link Worker} backed by a real thread and the system clock. */
 final class ThreadWorker implements Worker {
-    /** Time without any planned task after which the thread ends. */
+    /** The thread terminates after this long without any scheduled task. */
     private static final long IDLE_SECONDS = 10;
 
     private final String name;
@@ -30,7 +30,8 @@ final class ThreadWorker implements Worker {
         this.name = name;
         this.failures = new FailureLog(name);
         this.executor = new ScheduledThreadPoolExecutor(1, this::newThread, new ThreadPoolExecutor.DiscardPolicy());
-        // Without it, a thread that ends could be replaced twice.
+        // Cap the pool at one thread, so that tasks never overlap. Without the cap, a race in the executor can start
+        // two threads just as the idle thread exits.
         executor.setMaximumPoolSize(1);
         executor.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
         executor.allowCoreThreadTimeOut(true);

@@ -1,9 +1,10 @@
 package io.scrimplb.app.core.process;
 
+/** The version of the running program. */
 public final class Version {
     private Version() {}
 
-    /** The version in the jar's manifest; {@code development} outside a jar. */
+    /** Returns the version from the jar's manifest, or {@code development} if not running from a jar. */
     public static String current() {
         String fromManifest = Version.class.getPackage().getImplementationVersion();
         return fromManifest == null ? "development" : fromManifest;

@@ -10,26 +10,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Runs background tasks one at a time, in order. Each feature has its own workers, so a task that blocks stops no other feature.
- * No exception or error ends a worker or a repeated task; each kind of failure is logged once. Thread-safe.
+ * Runs background tasks one at a time, in order. Each feature has its own workers, so a blocking task cannot stall
+ * other features. Exceptions and errors never terminate a worker or a periodic task, and each kind of failure is logged
+ * once. Thread-safe.
  */
 public interface Worker extends Executor, AutoCloseable {
-    /** A task that runs later. */
+    /** A handle for cancelling a scheduled task. */
     @FunctionalInterface
     interface Scheduled {
-        /** Stands for no task. */
+        /** A placeholder for when no task is scheduled. */
         Scheduled NONE = () -> {};
 
-        /** Prevents further runs. Does not interrupt the present one. */
+        /** Cancels future runs without interrupting a run in progress. */
         void cancel();
     }
 
-    /** A worker with the daemon thread {@code scrimp-NAME}. The thread starts with the first task, and ends while none is planned. */
+    /**
+     * Creates a worker with a daemon thread named {@code scrimp-NAME}. The thread starts on demand and terminates when
+     * no tasks are scheduled.
+     */
     static Worker named(String name) {
         return new ThreadWorker(name);
     }
 
-    /** Runs one task, which may block for long, on a thread of its own. Cancelling the result interrupts the task. */
+    /** Runs a possibly long-blocking task on its own thread. Cancelling the returned future interrupts the task. */
     static <T> CompletableFuture<T> callOnce(String name, Callable<T> task) {
         Worker worker = named(name);
         CompletableFuture<T> result = worker.submit(task);
@@ -37,21 +41,28 @@ public interface Worker extends Executor, AutoCloseable {
         return result;
     }
 
-    /** As {@link #callOnce}, for a task without a result. A failure is logged, and completes the future normally. */
+    /**
+     * Like {@link #callOnce}, for a task without a result. If the task fails, the failure is logged and the future
+     * completes normally.
+     */
     static CompletableFuture<?> runOnce(String name, Runnable task) {
         return callOnce(name, () -> new FailureLog(name).run(task));
     }
 
-    /** Runs a task soon. Drops it after {@link #close}, so use {@link #submit} if somebody waits for it. */
+    /**
+     * Queues a task. After {@link #close}, the task is silently dropped. A caller that waits for the task should use
+     * {@link #submit} instead, to avoid waiting forever.
+     */
     @Override
     default void execute(Runnable task) {
         after(Duration.ZERO, task);
     }
 
     /**
-     * Runs a task soon, unless its result is cancelled before.
+     * Queues a task, which is skipped if the returned future is cancelled first.
      *
-     * @return fails with what the task throws, or with {@link RejectedExecutionException} if the worker closes before it is done
+     * @return a future that fails with the task's exception, or with {@link RejectedExecutionException} if the worker
+     *     closes before the task is done
      */
     <T> CompletableFuture<T> submit(Callable<T> task);
 
@@ -63,26 +74,26 @@ public interface Worker extends Executor, AutoCloseable {
         return TimeUnit.NANOSECONDS.toMillis(nanoTime());
     }
 
-    /** Runs a task once. A delay of zero or less means soon. */
+    /** Runs a task once after a delay. With a zero or negative delay, it runs as soon as possible. */
     Scheduled after(Duration delay, Runnable task);
 
     /**
-     * Runs a task again and again.
+     * Runs a task periodically.
      *
-     * @param first time until the first run
-     * @param pause time from the end of one run to the next; positive
+     * @param first the delay before the first run
+     * @param pause the delay between the end of one run and the start of the next; must be positive
      */
     Scheduled every(Duration first, Duration pause, Runnable task);
 
-    /** As {@link #every(Duration, Duration, Runnable)}, with a pause before the first run too. */
+    /** Like {@link #every(Duration, Duration, Runnable)}, using {@code pause} as the initial delay too. */
     default Scheduled every(Duration pause, Runnable task) {
         return every(pause, pause, task);
     }
 
     /**
-     * Runs a task until the worker closes, with pauses that vary.
+     * Runs a task repeatedly with variable delays until the worker closes.
      *
-     * @param pause asked after each run, also after a failed one; must not fail
+     * @param pause supplies the next delay after each run, even a failed run; must not throw
      */
     default void every(Duration first, Supplier<Duration> pause, Runnable task) {
         after(first, () -> {
@@ -95,10 +106,11 @@ public interface Worker extends Executor, AutoCloseable {
     }
 
     /**
-     * Drops new tasks and those that are not due. Waits for the others, and interrupts them after the limit. A task that calls this
-     * neither waits nor is interrupted. Idempotent.
+     * Closes the worker. New tasks and tasks that are not yet due are dropped. The remaining tasks are awaited, and
+     * interrupted after the timeout. If called from one of the worker's tasks, this neither waits nor interrupts.
+     * Idempotent.
      *
-     * @return whether all tasks have ended
+     * @return whether all tasks have finished
      */
     boolean close(Duration limit);
 

@@ -1,6 +1,6 @@
 /**
- * What every part of the process may use: background work ({@link io.scrimplb.app.core.process.Worker}) and the list of
- * things that a person has to fix ({@link io.scrimplb.app.core.process.Problems}).
+ * Basic services for all parts of the process, such as background tasks ({@link io.scrimplb.app.core.process.Worker})
+ * and reporting problems to the operator ({@link io.scrimplb.app.core.process.Problems}).
  */
 @NullMarked
 package io.scrimplb.app.core.process;

@@ -10,38 +10,43 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Keeps the shared configuration and the history of each document. Empty until {@link #open}. Thread-safe. */
+/**
+ * Stores the shared configuration and the history of each document. The store is empty until {@link #open} is called.
+ * Thread-safe.
+ */
 public interface ConfigStore extends Feature {
-    /** The configuration as this load balancer knows it. Never blocks. */
+    /** Returns this load balancer's current copy of the configuration. Never blocks. */
     Configuration current();
 
     /**
-     * Makes a new revision of a document. Blocks until the other load balancers of the cluster have it, or for some seconds at
-     * most. Not for event loops.
+     * Saves a new revision of a document. Blocks for up to a few seconds until the other load balancers have it, so it
+     * must not be called on an event loop.
      *
-     * @throws StoreException if the change was refused
+     * @throws StoreException if the change is rejected
      */
     SaveResult save(Edit edit) throws StoreException;
 
     /**
-     * The revisions of a document that are still kept, the newest first. Empty for an unknown document. May wait some seconds for a
-     * database, and has only the current revision without it. Not for event loops.
+     * Returns the retained revisions of a document, newest first, or an empty list for an unknown document. A database
+     * store may block for a few seconds, and returns only the current revision if the database is unavailable. Must not
+     * be called on an event loop.
      */
     List<Revision> history(DocumentKey key);
 
     /**
-     * Calls a listener with the current configuration, and with the new one after each change. The first call comes before this
-     * returns, or else in {@link #open}. One call at a time; the listener must not block.
+     * Registers a listener, which receives the current configuration and then each new one. The first call happens
+     * before this method returns, or in {@link #open} if the store is not open yet. Calls never overlap, and the
+     * listener must not block.
      *
-     * <p>A configuration may have {@linkplain ConfigurationRules#problems problems}, because two valid changes from the two sides of a
-     * partition can contradict each other.
+     * <p>A configuration may have {@linkplain ConfigurationRules#problems problems}, because two valid changes from the
+     * two sides of a partition can contradict each other.
      */
     void listen(Consumer<Configuration> listener);
 
-    /** How the configuration is kept, and what is wrong. Never blocks. */
+    /** Returns the store's status and problems. Never blocks. */
     StoreStatus status();
 
-    /** Whether the listeners have all changes that this load balancer can expect from the others or the database. Never blocks. */
+    /** Returns whether the listeners have received all changes expected from peers or the database. Never blocks. */
     boolean isCaughtUp();
 
     /** Registers the problems, the check and the metric that every store has. */
@@ -55,14 +60,17 @@ public interface ConfigStore extends Feature {
                         () -> current().conflicting().size());
     }
 
-    /** What a person has to decide or fix so that all load balancers keep the same configuration. Never blocks. */
+    /** Returns the conflicts and storage problems that need an operator's attention. Never blocks. */
     private List<Problem> problems() {
         Stream<Problem> conflicts =
                 current().conflicting().stream().map(key -> CoreProblem.CONFIGURATION_CONFLICT.about(key.toString()));
         return Stream.concat(conflicts, status().problems().stream()).toList();
     }
 
-    /** Closes the store, because no other load balancer would receive the changes that it accepts from now on. */
+    /**
+     * Closes the store when this load balancer leaves the cluster. A change accepted after that point could not be sent
+     * to the other load balancers.
+     */
     @Override
     default void leave() {
         close();

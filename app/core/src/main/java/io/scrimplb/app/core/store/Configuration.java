@@ -8,9 +8,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * All documents at one moment. Immutable.
+ * An immutable snapshot of all documents.
  *
- * @param documents sorted. Deleted documents are included, so use {@link #contents} to apply the configuration
+ * @param documents the documents sorted by key. Deleted documents are included, so use {@link #contents} to apply the
+ *     configuration
  */
 public record Configuration(SortedMap<DocumentKey, Document> documents) {
     public static final Configuration EMPTY = new Configuration(new TreeMap<>());
@@ -19,12 +20,12 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
         documents = Collections.unmodifiableSortedMap(new TreeMap<>(documents));
     }
 
-    /** The JSON object of a document; empty if there is none. */
+    /** Returns a document's JSON content, or empty if the document does not exist. */
     public Optional<String> content(DocumentKey key) {
         return Optional.ofNullable(documents.get(key)).flatMap(Document::content);
     }
 
-    /** The JSON objects of all documents of a kind, by name. */
+    /** Returns the JSON content of all documents of a kind, keyed by name. */
     public SortedMap<String, String> contents(String kind) {
         SortedMap<String, String> contents = new TreeMap<>();
         documents.forEach((key, document) -> {
@@ -35,12 +36,12 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
         return contents;
     }
 
-    /** The documents that differ from those of another configuration. */
+    /** Returns the documents that have changed since an earlier configuration. */
     public Difference<Document> since(Configuration before) {
         return Difference.by(document -> document.current().key(), before.documents.values(), documents.values());
     }
 
-    /** The documents with conflicts that an operator has to decide. */
+    /** Returns the keys of the documents with conflicts for an operator to resolve. */
     public List<DocumentKey> conflicting() {
         return documents.values().stream()
                 .filter(document -> !document.conflicts().isEmpty())
@@ -48,7 +49,7 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
                 .toList();
     }
 
-    /** A copy in which one document has another revision, without conflicts. */
+    /** Returns a copy in which the given revision is current and its document has no conflicts. */
     public Configuration with(Revision revision) {
         SortedMap<DocumentKey, Document> changed = new TreeMap<>(documents);
         changed.put(revision.key(), new Document(revision, List.of()));

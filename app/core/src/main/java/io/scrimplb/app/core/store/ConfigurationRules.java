@@ -4,21 +4,24 @@ import io.scrimplb.app.model.application.Effects;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Knows what the documents mean. Called on the thread of the store: must not block. */
+/**
+ * Interprets and validates documents on behalf of the store. The store calls it on its own thread, so validation must
+ * not block.
+ */
 public interface ConfigurationRules {
     /** Accepts everything. */
     ConfigurationRules NONE = candidate -> List.of();
 
     /**
-     * Checks a configuration as a whole before a change counts.
+     * Validates a whole configuration before a change is accepted.
      *
-     * @return one line for each problem, which names the document; empty if it is valid
+     * @return one line per problem, each naming its document; empty if the configuration is valid
      */
     List<String> problems(Configuration candidate);
 
     /**
-     * Problems of a configuration that another one does not have. Existing problems do not hinder a change: otherwise nobody
-     * could mend them one after the other.
+     * Returns the problems that {@code candidate} has and {@code current} does not. Existing problems do not block a
+     * change, so that they can be fixed one at a time.
      */
     default List<String> newProblems(Configuration current, Configuration candidate) {
         List<String> problems = new ArrayList<>(problems(candidate));
@@ -28,12 +31,18 @@ public interface ConfigurationRules {
         return problems;
     }
 
-    /** What would happen if a configuration were replaced, such as {@code blog has no endpoint left}. The store never calls it; it may block. */
+    /**
+     * Returns the effects of switching to {@code candidate}, such as {@code blog has no endpoint left}. Unlike the
+     * validation methods, this method is never called on the store's thread, so it may block.
+     */
     default Effects effects(Configuration current, Configuration candidate) throws StoreException {
         return Effects.NONE;
     }
 
-    /** Waits some seconds until requests are handled by the current documents, and returns whether they are. The store never calls it. */
+    /**
+     * Waits up to a few seconds until requests are being handled with the current configuration. Returns false on
+     * timeout. This method may block, because it is never called by the store itself.
+     */
     default boolean awaitInForce() {
         return true;
     }

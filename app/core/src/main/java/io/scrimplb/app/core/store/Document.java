@@ -4,18 +4,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The current state of a document. Immutable.
+ * The current state of a configuration document. Immutable.
  *
- * @param current the revision that counts. Without content if the document was deleted
- * @param conflicts values that have lost against a concurrent change of the same keys, until a person {@linkplain Edit#decides
- *     decides}. The content of each is the document with those values. Usually empty
+ * <p>If two concurrent changes set the same key, one of them wins. The other is kept as a conflict: a revision that
+ * shows the document with the losing values.
+ *
+ * @param current the effective revision, which has no content if the document was deleted
+ * @param conflicts the conflicts that no operator has {@linkplain Edit#decides resolved} yet; usually empty
  */
 public record Document(Revision current, List<Revision> conflicts) {
     public Document {
         conflicts = List.copyOf(conflicts);
     }
 
-    /** A JSON object; empty if the document was deleted. */
+    /** Returns the content as a JSON object, or empty if the document was deleted. */
     public Optional<String> content() {
         return current.content();
     }

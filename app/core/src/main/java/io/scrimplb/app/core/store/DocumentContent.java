@@ -12,11 +12,11 @@ import io.scrimplb.seed.io.JsonErrorText;
 import io.scrimplb.seed.io.JsonLimits;
 import java.nio.charset.StandardCharsets;
 
-/** Reads and writes the JSON of documents. Numbers keep their digits. Thread-safe. */
+/** Reads and writes the JSON of documents, preserving numbers exactly. Thread-safe. */
 public final class DocumentContent {
     /**
-     * Characters of a document without white space. A document is sent in one message of 65,536 characters, and becomes at most twice as
-     * long there.
+     * Maximum length of a document in compact form. A document must fit in one message of 65,536 characters, where
+     * escaping can double its length.
      */
     public static final int MAX_CHARS = 24 * 1024;
 
@@ -25,7 +25,8 @@ public final class DocumentContent {
 
     private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    // The factory would keep the keys of all documents, even refused ones.
+                    // Turn off Jackson's cache of field names, which would keep the keys of every parsed document in
+                    // memory, even of rejected ones.
                     .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                     .streamReadConstraints(JsonLimits.tokens(JsonLimits.SETTINGS_TOKENS)
                             .maxNestingDepth(MAX_DEPTH)
@@ -39,9 +40,9 @@ public final class DocumentContent {
     private DocumentContent() {}
 
     /**
-     * Reads a JSON object.
+     * Parses a JSON object.
      *
-     * @throws IllegalArgumentException with one line for people if it is not one
+     * @throws IllegalArgumentException with a one-line message for the user if the text is not a JSON object
      */
     public static ObjectNode read(String text) {
         try {
@@ -62,9 +63,10 @@ public final class DocumentContent {
     }
 
     /**
-     * The same JSON object without white space.
+     * Returns a JSON object with insignificant white space removed.
      *
-     * @throws IllegalArgumentException with one line for people if it is not one, or too long
+     * @throws IllegalArgumentException with a one-line message for the user if the text is not a JSON object or is too
+     *     long
      */
     public static String compact(String text) {
         String compact = read(text).toString();
@@ -73,7 +75,7 @@ public final class DocumentContent {
                     + " characters excluding white space; the limit is " + MAX_CHARS);
         }
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(compact)) {
-            // JSON allows it, but no file or message can have it.
+            // JSON allows unpaired surrogates, but they cannot be encoded in files or messages.
             throw new IllegalArgumentException(
                     "a string in the document contains an unpaired surrogate, such as \\ud83d");
         }

@@ -15,7 +15,11 @@ public record DocumentKey(String kind, String name) implements Comparable<Docume
     private static final Comparator<DocumentKey> ORDER =
             Comparator.comparing(DocumentKey::kind).thenComparing(DocumentKey::name);
 
-    /** @throws IllegalArgumentException with one line for people if a part has other characters */
+    /**
+     * Validates the key.
+     *
+     * @throws IllegalArgumentException with a one-line message for the user if the kind or name is invalid
+     */
     public DocumentKey {
         if (!KIND.matcher(kind).matches()) {
             throw new IllegalArgumentException("the kind of a document must be 1 to 32 lower-case letters or '-'");
@@ -44,7 +48,7 @@ public record DocumentKey(String kind, String name) implements Comparable<Docume
         return ORDER.compare(this, other);
     }
 
-    /** As in {@code applications/blog}. */
+    /** Returns the key in the form {@code applications/blog}. */
     @Override
     public String toString() {
         return kind + "/" + name;

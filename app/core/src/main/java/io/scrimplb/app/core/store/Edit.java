@@ -7,12 +7,12 @@ import java.util.Set;
 /**
  * A request to change one document.
  *
- * @param content the new content, a JSON object; empty to delete the document
- * @param expected id of the revision that must be the current one, or {@link #NO_DOCUMENT}. Empty to accept any
- * @param decides ids of conflicts that this edit decides, so that they are no longer shown
- * @param author who makes the change: the name of a token or of a program
- * @param comment why; may be empty
- * @param patched the keys that the request has named, as JSON pointers; empty if it has sent the whole document
+ * @param content the new content as a JSON object, or empty to delete the document
+ * @param expected the id that the current revision must have, or {@link #NO_DOCUMENT}; empty to accept any revision
+ * @param decides the ids of the conflicts that this edit resolves
+ * @param author the name of the token or program making the change
+ * @param comment the reason for the change; may be empty
+ * @param patched the keys named in a patch request, as JSON pointers; empty if the whole document was sent
  */
 public record Edit(
         DocumentKey key,
@@ -22,7 +22,7 @@ public record Edit(
         String author,
         String comment,
         List<String> patched) {
-    /** Expected if the document must not exist. */
+    /** The value of {@code expected} that requires the document not to exist. */
     public static final String NO_DOCUMENT = "none";
 
     public static final int MAX_COMMENT_CHARS = 500;
@@ -34,10 +34,10 @@ public record Edit(
     }
 
     /**
-     * Checks what every store checks, and returns the content without white space.
+     * Performs the checks common to all stores and returns the content in compact form.
      *
-     * @param current the current revision of the document; empty if there is none
-     * @throws StoreException if another revision is expected, or the content or the comment is not allowed
+     * @param current the document's current revision, if any
+     * @throws StoreException if a different revision was expected, or the content or comment is invalid
      */
     public Optional<String> checkedContent(Optional<Revision> current) throws StoreException {
         if (expected.isPresent()) {

@@ -3,26 +3,37 @@ package io.scrimplb.app.core.store;
 import java.util.List;
 
 /**
- * How a revision came about, as far as the embedded store needs that to merge by key. The database does not keep it.
+ * Records how a revision was created. The embedded store needs this to merge concurrent changes key by key. The
+ * database store does not save it.
  *
- * @param keys JSON pointers (RFC 6901), where the empty one means the whole document. Of an edit: the values that it sets although they
- *     were so before, which no comparison with its parent can show. Of a conflict: the values that have lost
+ * <p>For an edit, {@code keys} lists the keys that were explicitly set to the value they already had. A merge must
+ * treat them as written, but cannot detect them by comparing revisions.
+ *
+ * <p>For a conflict, {@code keys} lists the keys that a concurrent change overrode.
+ *
+ * @param keys JSON pointers (RFC 6901); the empty pointer means the whole document
  */
 public record Provenance(Kind kind, List<String> keys) {
-    /** An edit that says no more than what it changes. */
+    /** An edit that is fully described by its diff against the parent. */
     public static final Provenance EDIT = new Provenance(Kind.EDIT, List.of());
 
     public static final Provenance MERGE = new Provenance(Kind.MERGE, List.of());
 
-    /** Characters of all keys together, so that a revision fits into a message. With more, the whole document is meant. */
+    /**
+     * Maximum total length of the keys, so that a revision fits in a message. A longer list is replaced by the pointer
+     * to the whole document.
+     */
     static final int MAX_KEY_CHARS = 2_000;
 
     public enum Kind {
-        /** Somebody has changed the document. */
+        /** A change made by a user or program. */
         EDIT,
-        /** It joins two revisions that were made without knowledge of each other. */
+        /** A merge of two concurrent revisions. */
         MERGE,
-        /** A copy of its parent that stands for the values which have lost in a merge. It is never the current revision. */
+        /**
+         * A copy of a revision that lost to a concurrent change in a merge. The copy preserves the overridden values.
+         * It never becomes the current revision.
+         */
         CONFLICT
     }
 

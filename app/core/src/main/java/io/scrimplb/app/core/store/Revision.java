@@ -11,16 +11,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One change of one document. Immutable.
+ * One revision of a document. Immutable.
  *
- * @param id 32 hexadecimal digits, the same on every load balancer. Made from all other values, so a damaged revision is noticed
- * @param number 1 for a new document, else one more than the highest number of the parents. Two revisions from the two sides of a
+ * @param id 32 hexadecimal digits, identical on every load balancer. It is a hash of the other fields, so corruption is
+ *     detectable
+ * @param number 1 for a new document, otherwise the highest parent number plus one. Revisions from two sides of a
  *     partition can have the same number
- * @param parents ids of the revisions that it replaces. Several if it is a merge or decides a conflict, none for a new document
- * @param content a JSON object; empty if the document was deleted
- * @param author who made the change: the name of a token or of a program
- * @param time in milliseconds, by the clock of the database or the {@link io.scrimplb.app.core.peers.HybridClock}
- * @param comment why; may be empty
+ * @param parents the ids of the replaced revisions: none for a new document, and several for a merge or conflict
+ *     resolution
+ * @param content a JSON object, or empty if the document was deleted
+ * @param author the name of the token or program that made the change
+ * @param time the time with millisecond precision, from the database's clock or the {@link
+ *     io.scrimplb.app.core.peers.HybridClock}
+ * @param comment the reason for the change; may be empty
  */
 public record Revision(
         String id,
@@ -32,26 +35,26 @@ public record Revision(
         Instant time,
         String comment,
         Provenance provenance) {
-    /** The order in a history, which no wrong clock can change. */
+    /** The order of revisions in a history. It sorts by number first, so a wrong clock cannot disturb it. */
     public static final Comparator<Revision> HISTORY = Comparator.comparingLong(Revision::number)
             .thenComparing(Revision::time)
             .thenComparing(Revision::id);
 
     /**
-     * The highest of several revisions counts. That is the latest one; the rest only makes sure that all load balancers
-     * choose the same.
+     * Decides between competing revisions; the greatest wins. It compares times first, and breaks ties so that all load
+     * balancers choose the same revision.
      */
     public static final Comparator<Revision> PRECEDENCE =
             Comparator.comparing(Revision::time).thenComparing(HISTORY);
 
-    /** 128 bits: no two revisions get the same id by chance. */
+    /** An id has 128 bits, enough to rule out accidental collisions. */
     private static final int ID_DIGITS = 32;
 
     public Revision {
         parents = List.copyOf(parents);
     }
 
-    /** A plain edit. */
+    /** Creates a revision with the provenance of a plain edit. */
     public Revision(
             String id,
             DocumentKey key,
@@ -64,7 +67,7 @@ public record Revision(
         this(id, key, number, parents, content, author, time, comment, Provenance.EDIT);
     }
 
-    /** Makes a revision with its id and number. */
+    /** Creates a revision, computing its id and number. */
     public static Revision of(
             DocumentKey key,
             List<Revision> parents,
@@ -78,17 +81,17 @@ public record Revision(
                 .withId();
     }
 
-    /** The same values with the id that belongs to them. */
+    /** Returns a copy whose id is computed from the other fields. */
     public Revision withId() {
         return new Revision(expectedId(), key, number, parents, content, author, time, comment, provenance);
     }
 
-    /** The same values with another provenance, and the id that belongs to them. */
+    /** Returns a copy with the given provenance and a recomputed id. */
     public Revision with(Provenance other) {
         return new Revision("", key, number, parents, content, author, time, comment, other).withId();
     }
 
-    /** Whether the id belongs to the other values. */
+    /** Returns whether the id matches the other fields. */
     public boolean intact() {
         return id.equals(expectedId());
     }
@@ -103,14 +106,15 @@ public record Revision(
         add(all, author);
         add(all, Long.toString(time.toEpochMilli()));
         add(all, comment);
-        // Other revisions have to keep their ids in the database, which has no provenance.
+        // Hash the provenance only for conflicts. Other revisions lose their provenance if they are moved to the
+        // database, and must still hash to the same id afterwards.
         if (provenance.kind() == Provenance.Kind.CONFLICT) {
             provenance.keys().forEach(lost -> add(all, lost));
         }
         return JdkCrypto.hex(JdkCrypto.sha256(all.toByteArray())).substring(0, ID_DIGITS);
     }
 
-    /** With its length, so that no text can look like the end of one and the beginning of the next. */
+    /** Appends a string with a length prefix, so that field boundaries are unambiguous. */
     private static void add(ByteArrayOutputStream all, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         all.writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());

@@ -1,16 +1,19 @@
 package io.scrimplb.app.core.store;
 
-/** A change was refused, and nothing was changed, except for {@link Kind#UNKNOWN}. The message is one line for people, or one for each problem. */
+/**
+ * Thrown if the store rejects a change. Nothing has been changed, unless the kind is {@link Kind#UNKNOWN}. The message
+ * is meant for users and has one line per problem.
+ */
 public final class StoreException extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** Why. */
+    /** The reason for the failure. */
     public enum Kind {
         /** The document is no longer at the expected revision. */
         CHANGED,
         /** The document or the whole configuration would not be valid. */
         INVALID,
-        /** A limit on the number or the size of documents. */
+        /** A limit on the number or size of documents would be exceeded. */
         LIMIT,
         /** The disk is full or cannot be written. */
         DISK,
@@ -18,7 +21,7 @@ public final class StoreException extends Exception {
         UNAVAILABLE,
         /** The store is closed. */
         CLOSED,
-        /** There was no answer in time, so the change may be saved or not. */
+        /** The operation timed out, so the change may or may not have been saved. */
         UNKNOWN
     }
 
@@ -29,7 +32,7 @@ public final class StoreException extends Exception {
         this.kind = kind;
     }
 
-    /** The change is based on another revision than this one, which is the current one. */
+    /** Creates the exception for a change based on an outdated revision. {@code by} is the current revision. */
     public static StoreException changed(Revision by) {
         return new StoreException(
                 Kind.CHANGED,
@@ -37,14 +40,14 @@ public final class StoreException extends Exception {
                         + by.time() + " (revision " + by.id() + "); read it again, then repeat your change");
     }
 
-    /** A change may be saved or not. */
+    /** Creates the exception for a change that may or may not have been saved. */
     public static StoreException unknown(DocumentKey key, String why) {
         return new StoreException(
                 Kind.UNKNOWN,
                 "it is not known whether " + key + " was changed, because " + why + "; read it again to check");
     }
 
-    /** The store is closed. */
+    /** Creates the exception for a closed store. */
     public static StoreException closed() {
         return new StoreException(Kind.CLOSED, "the load balancer is stopping; try another load balancer");
     }

@@ -11,22 +11,29 @@ import java.util.Optional;
  * @param following how this load balancer follows the database; empty for the embedded store
  */
 public record StoreStatus(List<Problem> problems, Optional<Following> following) {
-    /** How changes of the database reach a load balancer, the best way first. */
+    /** The ways in which database changes can reach a load balancer, from best to worst. */
     public enum Way {
-        /** The database notifies it. */
+        /** The database sends notifications to the load balancer. */
         PUSH,
-        /** Notifications do not arrive, so it asks the database regularly. Other load balancers notify it, too. */
+        /**
+         * The load balancer polls the database, because it receives no change notifications from it. It also learns of
+         * changes from its peers.
+         */
         PULL,
-        /** It cannot use the database, but another load balancer can and passes the changes on. */
+        /** The load balancer cannot use the database, but a peer can and forwards the changes. */
         CLUSTER,
-        /** No changes arrive. It serves what it had last. */
+        /** No changes arrive, and the load balancer uses its last known configuration. */
         COPY
     }
 
-    /** @param serial of the latest change that is in force; 0 for none */
+    /**
+     * The state of synchronization with the database.
+     *
+     * @param serial the serial number of the latest applied change, or 0 if there is none
+     */
     public record Following(Way way, long serial) {}
 
-    /** The status of a store without a database. */
+    /** Creates the status of a store without a database. */
     public StoreStatus(List<Problem> problems) {
         this(problems, Optional.empty());
     }

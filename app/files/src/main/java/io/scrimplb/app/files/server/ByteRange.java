@@ -6,10 +6,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A range of bytes (RFC 9110, 14.1.2). Both ends belong to it. */
+/** A range of bytes (RFC 9110, 14.1.2). Both ends are inclusive. */
 record ByteRange(long first, long last) {
 
-    /** A request with more gets the whole file. */
+    /** Maximum number of ranges per request. A request with more ranges gets the whole file. */
     private static final int MAX_RANGES = 32;
 
     private static final String UNIT = "bytes=";
@@ -20,15 +20,16 @@ record ByteRange(long first, long last) {
         return last - first + 1;
     }
 
-    /** The value of Content-Range. */
+    /** Returns the Content-Range header value for a file of the given size. */
     String of(long size) {
         return "bytes " + first + "-" + last + "/" + size;
     }
 
     /**
-     * Reads the header Range.
+     * Parses a Range header.
      *
-     * @return empty to send the whole file; an empty list if the header is malformed or asks only for bytes that do not exist
+     * @return an empty optional if the whole file should be sent; an empty list if the header is malformed or no range
+     *     is satisfiable
      */
     static Optional<List<ByteRange>> parse(String header, long size) {
         if (size == 0 || header.length() <= UNIT.length() || !header.regionMatches(true, 0, UNIT, 0, UNIT.length())) {
@@ -52,11 +53,14 @@ record ByteRange(long first, long last) {
                 ranges.add(range);
             }
         }
-        // Ranges that overlap must not multiply the response (CVE-2011-3192).
+        // Ignore the ranges if they add up to more than the file size. An attacker could otherwise use overlapping
+        // ranges to get a huge response (CVE-2011-3192).
         return ranges.stream().mapToLong(ByteRange::length).sum() > size ? Optional.empty() : Optional.of(ranges);
     }
 
-    /** Some clients write the largest number that they know for the end of the file. */
+    /**
+     * Parses an offset, saturating on overflow, because some clients send a huge number to mean the end of the file.
+     */
     private static long number(String digits) {
         try {
             return Long.parseLong(digits);

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Collects the header that a script writes, and turns it into that of an HTTP response (RFC 3875, 6). */
+/** Parses the headers that a script writes and converts them to an HTTP response head (RFC 3875, 6). */
 final class CgiHead {
 
     private static final int MAX_BYTES = 64 * 1024;
@@ -26,10 +26,10 @@ final class CgiHead {
     private boolean hasStatus;
 
     /**
-     * Reads up to the end of the header.
+     * Consumes script output up to the end of the headers.
      *
-     * @return empty if more is needed
-     * @throws IllegalArgumentException if the header is not valid
+     * @return the response head, or empty if more output is needed
+     * @throws IllegalArgumentException if the headers are invalid
      */
     Optional<HttpResponse> read(ByteBuf output) {
         while (output.isReadable()) {

@@ -12,13 +12,25 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** What a script learns about its request (RFC 3875, 4.1). The client's address and scheme come from the headers of the load balancer. */
+/**
+ * Builds the CGI variables for a request (RFC 3875, 4.1). The client's address and scheme come from headers set by the
+ * load balancer.
+ */
 final class CgiVariables {
 
-    /** In a variable, {@code X_Real_IP} and {@code X.Real.IP} would look like the {@code X-Real-IP} of the load balancer. */
+    /**
+     * Matches the header names that are passed to scripts; other headers are dropped.
+     *
+     * <p>PHP sees {@code X_Real_IP}, {@code X.Real.IP} and {@code X-Real-IP} as the same variable. Allowing underscores
+     * or dots would therefore let a client forge a header that the load balancer sets.
+     */
     private static final Pattern SAFE_NAME = Pattern.compile("[a-z0-9-]+");
 
-    /** Libraries take HTTP_PROXY for their own proxy (CVE-2016-5385). The others describe a body as it is no longer. */
+    /**
+     * Headers that are not passed to scripts. A {@code Proxy} header would become the variable HTTP_PROXY, which
+     * libraries use as their outbound proxy (CVE-2016-5385). The other headers describe the HTTP connection and its
+     * framing, which do not apply to FastCGI.
+     */
     private static final Set<String> DROPPED =
             Set.of("proxy", "connection", "transfer-encoding", "content-length", "expect", "te", "trailer");
 
@@ -35,8 +47,8 @@ final class CgiVariables {
         boolean https = first(headers, "X-Forwarded-Proto").orElse("").equalsIgnoreCase("https");
         Map<String, String> variables = new LinkedHashMap<>();
         variables.put("GATEWAY_INTERFACE", "CGI/1.1");
-        // WordPress offers links without index.php only to servers that it knows. As with nginx, .htaccess has no
-        // effect.
+        // Include "nginx" in the server name, because WordPress enables permalinks without index.php only on servers
+        // that it recognizes. Naming Apache would be wrong, since .htaccess files are ignored here.
         variables.put("SERVER_SOFTWARE", "Scrimp (like nginx)");
         variables.put("SERVER_PROTOCOL", "HTTP/1.1");
         variables.put("SERVER_NAME", headers.get(HttpHeaderNames.HOST, "").replaceFirst(":[0-9]*$", ""));
@@ -56,7 +68,7 @@ final class CgiVariables {
         if (!script.pathInfo().isEmpty()) {
             variables.put("PATH_INFO", script.pathInfo());
         }
-        // php-cgi runs nothing without it.
+        // php-cgi refuses to run scripts without this variable.
         variables.put("REDIRECT_STATUS", "200");
         variables.put("CONTENT_TYPE", headers.get(HttpHeaderNames.CONTENT_TYPE, ""));
         for (Map.Entry<String, String> line : headers) {
@@ -74,7 +86,10 @@ final class CgiVariables {
         return variables;
     }
 
-    /** A filter may have removed X-Real-IP. Of X-Forwarded-For, only the last entry is certainly not the client's invention. */
+    /**
+     * Returns the client's address. If a filter has removed X-Real-IP, falls back to the last X-Forwarded-For entry,
+     * which is the only entry that the client cannot forge.
+     */
     private static Optional<String> client(HttpHeaders headers) {
         return first(headers, "X-Real-IP")
                 .or(() -> Optional.ofNullable(headers.get("X-Forwarded-For"))

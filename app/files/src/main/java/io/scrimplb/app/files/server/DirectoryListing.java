@@ -13,10 +13,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/** The page that lists a directory. It shows only what a client can get. It waits in a file, so a slow client holds no memory. */
+/**
+ * Renders a directory listing that shows only the entries that a client may fetch. The page is buffered in a temporary
+ * file, so that a slow client does not tie up memory.
+ */
 final class DirectoryListing {
 
-    /** Their names are sorted in memory. */
+    /** Maximum number of listed entries. The limit exists because names are sorted in memory. */
     private static final int MAX_NAMES = 10_000;
 
     private static final int WRITE_CHARS = 16 * 1024;

@@ -21,26 +21,29 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The directory of an application during one request. Finds and opens only what is inside it. It is located again for each request, so a
- * deployment can replace it, or the link that leads to it.
+ * Provides access to an application's directory for one request, and never finds or opens anything outside it. The
+ * directory is resolved again for each request, so a deployment can replace it or the symlink that points to it.
  *
- * <p>File names are bytes, whatever the locale of the process is, so each character of a path stands for one byte.
+ * <p>File names are treated as bytes regardless of the process locale, so each character in a path represents one byte.
  */
 final class DocumentRoot {
 
-    /** Kubernetes mounts a config map as links into a directory with such a name. */
+    /** Matches the hidden directory that the symlinks of a mounted Kubernetes ConfigMap point into. */
     private static final Pattern CONFIG_MAP = Pattern.compile("^/\\.\\.[0-9]{4}_[0-9_.]+(?=/)");
 
     private final Path root;
 
-    /** Only the operator can put a link on the way to this directory. It is the root or above it. */
+    /**
+     * The starting point for opening files: the document root or one of its ancestors. Symlinks below this directory
+     * are not followed when a file is opened. Symlinks above it are trusted, because only the operator can create them.
+     */
     private final Path base;
 
     /**
-     * A regular file or a directory inside the root.
+     * A regular file or directory inside the root.
      *
-     * @param path by which it was found
-     * @param real without links
+     * @param path the request path under which it was found
+     * @param real its real path, with symlinks resolved
      */
     record Entry(String path, Path real, BasicFileAttributes attributes) {
 
@@ -48,12 +51,15 @@ final class DocumentRoot {
             return attributes.isDirectory();
         }
 
-        /** The name that it was asked for. */
+        /** Returns the file name as it was requested. */
         String name() {
             return path.substring(path.lastIndexOf('/') + 1);
         }
 
-        /** Differs from {@link #name} if that is a link. Only its ASCII characters are reliable. */
+        /**
+         * Returns the file name after resolving symlinks, which may differ from {@link #name}. Only its ASCII
+         * characters are reliable.
+         */
         String realName() {
             return String.valueOf(real.getFileName());
         }
@@ -65,7 +71,7 @@ final class DocumentRoot {
         this.base = directory.allowed().base(root);
     }
 
-    /** The bytes of its path. */
+    /** Returns the root's path, with one character per byte. */
     String path() {
         return bytesOf(root);
     }
@@ -98,24 +104,30 @@ final class DocumentRoot {
         return isHidden(below) && isHidden(CONFIG_MAP.matcher(below).replaceFirst(""));
     }
 
-    /** Whether there is a link between the root and an entry. */
+    /** Returns whether the path from the root to the entry passes through a symlink. */
     boolean isLinked(Entry entry) {
         return !entry.real().equals(resolve(root, entry.path()));
     }
 
-    /** As {@link #find}, for a regular file. Quicker if it is missing. */
+    /** Like {@link #find}, but only for regular files. It is faster when the file is missing. */
     Optional<Entry> findFile(String path) throws IOException {
         return Files.isRegularFile(resolve(root, path))
                 ? find(path).filter(entry -> !entry.isDirectory())
                 : Optional.empty();
     }
 
-    /** Fails if a link has taken the place of the file, or of a directory above it, since it was found. */
+    /**
+     * Opens a file. Fails if the file or one of its parent directories has been replaced by a symlink since it was
+     * found.
+     */
     FileChannel open(Entry file) throws IOException {
         return ContainedFile.openFile(base, file.real());
     }
 
-    /** The first names in a directory, in no order. Fails in the same way as {@link #open}. */
+    /**
+     * Returns up to {@code most} names from a directory, in no particular order. Fails under the same conditions as
+     * {@link #open}.
+     */
     List<String> names(Entry directory, int most) throws IOException {
         List<String> names = new ArrayList<>();
         try (DirectoryStream<Path> files = ContainedFile.openDirectory(base, directory.real())) {
@@ -129,14 +141,14 @@ final class DocumentRoot {
         return names;
     }
 
-    /** The file with this path below a directory. */
+    /** Resolves a request path against a directory. */
     static Path resolve(Path directory, String path) {
         Path absolute = isAscii(path) ? Path.of(path) : Path.of(URI.create("file://" + RequestPath.encode(path)));
         int names = absolute.getNameCount();
         return names == 0 ? directory : directory.resolve(absolute.subpath(0, names));
     }
 
-    /** Whether a segment begins with a dot, except for the one of RFC 8615. */
+    /** Returns whether any path segment begins with a dot, other than {@code .well-known} (RFC 8615). */
     static boolean isHidden(String path) {
         for (int at = path.indexOf("/."); at >= 0; at = path.indexOf("/.", at + 1)) {
             if (!path.startsWith("/.well-known/", at) && !path.substring(at).equals("/.well-known")) {
@@ -146,7 +158,7 @@ final class DocumentRoot {
         return false;
     }
 
-    /** The bytes of an absolute path. Java gives them only by way of a URI. */
+    /** Returns an absolute path with one character per byte. Java exposes the raw bytes only through a URI. */
     private static String bytesOf(Path file) {
         String text = file.toString();
         return isAscii(text)

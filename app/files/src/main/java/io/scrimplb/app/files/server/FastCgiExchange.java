@@ -20,8 +20,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a script. Passes its output on as it comes, and reads more only while the client takes it. Sends the request once: after a
- * failure the client gets 502, or a response that is cut.
+ * Runs one script over FastCGI and streams its output to the client with back-pressure. The request is never retried,
+ * so after a failure the client gets a 502 or a truncated response.
  */
 final class FastCgiExchange extends ChannelInboundHandlerAdapter {
 
@@ -38,17 +38,20 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
 
     private @Nullable Channel server;
 
-    /** Null when the head has been sent. */
+    /** Parses the script's headers; null once the response head has been sent. */
     private @Nullable CgiHead head = new CgiHead();
 
-    // Of the record that is being read.
+    // State of the FastCGI record that is currently being read.
     private int type;
     private int contentLeft;
     private int paddingLeft;
 
     private long bodyLeft = UNKNOWN;
 
-    /** Whether the client has all that it will get. The script may go on, while the client's connection serves other requests. */
+    /**
+     * Whether the response to the client has ended. The script may keep running while the client's connection serves
+     * other requests.
+     */
     private boolean answered;
 
     FastCgiExchange(PhpServer php, FileConnection client, boolean isHead) {
@@ -183,7 +186,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
         client.flush();
     }
 
-    /** Stops or resumes reading, as the client's connection is full or not. */
+    /** Pauses or resumes reading from the script, depending on whether the client's connection is writable. */
     void followClient() {
         if (server != null) {
             server.config().setAutoRead(answered || client.isWritable());
@@ -203,7 +206,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
         cancel();
     }
 
-    /** Nobody waits for the script any more. */
+    /** Closes the FastCGI connection because the script's output is no longer needed. */
     void cancel() {
         answered = true;
         if (server != null) {

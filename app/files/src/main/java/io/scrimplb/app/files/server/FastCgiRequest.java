@@ -13,12 +13,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A request as FastCGI records (FastCGI Specification 1.0, sections 3 and 6.2). One with a body waits in a temporary file, from which the
- * kernel sends it.
+ * A request encoded as FastCGI records (FastCGI Specification 1.0, sections 3 and 6.2). A request with a body is
+ * buffered in a temporary file, which the kernel sends directly.
  */
 final class FastCgiRequest {
 
-    /** Of one record. */
+    /** Maximum content length of one record. */
     static final int MAX_CONTENT_BYTES = 0xffff;
 
     static final int HEADER_BYTES = 8;
@@ -28,28 +28,32 @@ final class FastCgiRequest {
     private static final int PARAMS = 4;
     private static final int STDIN = 5;
 
-    /** The role Responder, and no flags: the server closes the connection at the end. */
+    /**
+     * The BEGIN_REQUEST body. It selects the Responder role and sets no flags, so the server closes the connection
+     * after the request.
+     */
     private static final String RESPONDER = "\0\1\0\0\0\0\0\0";
 
-    /** The lengths of a name and of its value. */
+    /** Maximum size of the two length fields of a name-value pair. */
     private static final int MAX_LENGTHS_BYTES = 8;
 
     private final Optional<TemporaryFiles.Spool> spool;
     private final long beginningBytes;
 
-    /** The first record and the variables; empty if they are in the file. */
+    /** The BEGIN_REQUEST and PARAMS records; empty if they are stored in the temporary file. */
     private final ByteBuf beginning;
 
     private long bodyBytes;
 
-    /** @param spool for a request with a body; this object closes it */
+    /** @param spool the temporary file, present if the request has a body; this object closes it */
     FastCgiRequest(Map<String, String> variables, Optional<TemporaryFiles.Spool> spool) throws IOException {
         this.spool = spool;
         StringBuilder records = new StringBuilder(record(BEGIN_REQUEST, RESPONDER));
         StringBuilder pairs = new StringBuilder();
         variables.forEach((name, value) -> {
             String pair = pair(name, value);
-            // php-fpm cannot read a pair that continues in the next record.
+            // Start a new record if this variable does not fit, because php-fpm cannot read a variable that is split
+            // across records.
             if (pairs.length() + pair.length() > MAX_CONTENT_BYTES) {
                 records.append(record(PARAMS, pairs.toString()));
                 pairs.setLength(0);
@@ -69,7 +73,7 @@ final class FastCgiRequest {
         }
     }
 
-    /** Whether each variable fits a record. */
+    /** Returns whether each variable fits in a single record. */
     static boolean fits(Map<String, String> variables) {
         return variables.entrySet().stream()
                 .allMatch(pair ->
@@ -85,7 +89,10 @@ final class FastCgiRequest {
         }
     }
 
-    /** Sends the request, and closes it. The server may answer without reading all of it, so a failure here means nothing. */
+    /**
+     * Sends the request and then closes this object. Write failures are ignored, because the server may respond without
+     * reading the whole request.
+     */
     void send(Channel server) {
         List<Object> parts = new ArrayList<>();
         parts.add(spool.<Object>map(file -> file.region(0, beginningBytes)).orElse(beginning));
@@ -107,7 +114,7 @@ final class FastCgiRequest {
         return header(type, content.length()) + content;
     }
 
-    /** The request has the ID 1, and no record has padding. */
+    /** Encodes a record header with request ID 1 and no padding. */
     private static String header(int type, int length) {
         return new String(
                 new byte[] {VERSION, (byte) type, 0, 1, (byte) (length >> 8), (byte) length, 0, 0}, ISO_8859_1);
@@ -117,7 +124,7 @@ final class FastCgiRequest {
         return length(name) + length(value) + name + value;
     }
 
-    /** One byte up to 127, else four with the highest bit set. */
+    /** Encodes the length of a string as one byte up to 127, or otherwise as four bytes with the highest bit set. */
     private static String length(String text) {
         return text.length() <= Byte.MAX_VALUE
                 ? String.valueOf((char) text.length())

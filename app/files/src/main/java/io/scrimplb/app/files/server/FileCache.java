@@ -24,23 +24,32 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the responses for small files until the end of the current second, so their {@code Date} stays right. Before each use it checks that
- * the file, its compressed copies and the directories above it still have their inode and their time of change (ctime). No program can write,
- * replace or move one of them without changing that. All directories of a process share one cache. Thread-safe.
+ * Caches responses for small files. All served directories in a process share one cache. Thread-safe.
+ *
+ * <p>A response is kept only until the end of the current second, so that its {@code Date} header stays correct.
+ *
+ * <p>To detect writes, replacements and moves, each hit checks the inode and ctime of the file, its compressed copies
+ * and its parent directories.
  */
 public final class FileCache {
 
-    /** A second change may get the same time as the first one, because some file systems count in steps of up to two seconds. */
+    /**
+     * A file is cached only if it has been unchanged for this long. Some file systems round timestamps to two seconds,
+     * so two changes in quick succession could get the same timestamp, and the cache would miss the later one.
+     */
     static final long SETTLE_MILLIS = 2_100;
 
-    /** Heap for the header of a response, and for each of its stamps. */
+    /**
+     * Estimated heap usage of a cached response's headers. The same amount is counted for each file or directory whose
+     * metadata is stored to detect changes.
+     */
     private static final int OVERHEAD_BYTES = 1_000;
 
     /**
-     * What a response depends on, apart from the disk.
+     * The cache key, which covers every input to a response except the disk contents.
      *
-     * @param server stands for the directory and its settings
-     * @param request its path, and the headers that choose among responses
+     * @param server identifies the directory and its settings
+     * @param request the request path and the headers that affect the response
      */
     private record Key(Object server, String request) {}
 
@@ -60,12 +69,12 @@ public final class FileCache {
     private final InstantSource clock;
     private final long maxBytes;
 
-    // Guarded by this. Nobody waits for a disk with the lock.
+    // Guarded by this. The lock is never held during disk I/O.
     private final Map<Key, Cached> responses = new HashMap<>();
     private long second;
     private long bytes;
 
-    /** Takes at most a 32nd of the heap. */
+    /** Creates a cache that uses at most 1/32 of the heap. */
     public FileCache() {
         this(InstantSource.system(), Runtime.getRuntime().maxMemory() / 32);
     }
@@ -75,7 +84,7 @@ public final class FileCache {
         this.maxBytes = maxBytes;
     }
 
-    /** Begins a request, before anything is read from the disk for it. */
+    /** Starts a cache lookup. Must be called before anything is read from disk for the request. */
     Lookup lookUp(Object server, HttpRequest request) {
         int question = request.uri().indexOf('?');
         StringBuilder key =
@@ -115,7 +124,7 @@ public final class FileCache {
         }
     }
 
-    /** The use of the cache by one request. */
+    /** A single request's access to the cache. */
     final class Lookup {
         private final Key key;
         private final long beganMillis;
@@ -125,7 +134,10 @@ public final class FileCache {
             this.beganMillis = beganMillis;
         }
 
-        /** Null if there is none, or if something has changed. Nobody may change its head. */
+        /**
+         * Returns the cached response, or null if there is none or its files have changed. The response head is shared
+         * and must not be modified.
+         */
         @Nullable
         Response response() {
             Cached cached = get(key);
@@ -145,9 +157,10 @@ public final class FileCache {
         }
 
         /**
-         * Keeps a response that has not been sent yet, if it is small and its files have not changed lately.
+         * Caches an unsent response if it is small and its files have not changed recently.
          *
-         * @param sources the files that have decided it; all in one directory, with no link between {@code root} and them
+         * @param sources the files that determined the response. They must be in one directory, with no symlink between
+         *     {@code root} and them
          */
         void keep(Response response, Path root, List<Entry> sources) {
             byte[] body;
@@ -175,7 +188,8 @@ public final class FileCache {
                     if (!Objects.equals(
                             stamp.attributes().get("fileKey"),
                             source.attributes().fileKey())) {
-                        // A deployment has replaced the root since the file was found.
+                        // Do not cache the response, because the path now leads to a different file. A deployment has
+                        // probably just replaced the directory.
                         return;
                     }
                     stamps.add(stamp);

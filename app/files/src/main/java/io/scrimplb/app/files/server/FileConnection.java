@@ -34,23 +34,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection from a load balancer. It sends a request after the response to the last one, and ends requests that take too long. So this
- * class has no queue, and only a time limit for an idle connection.
+ * Handles one connection from a load balancer. The load balancer does not pipeline requests and enforces request
+ * timeouts itself, so this class needs no queue and has only an idle timeout.
  */
 final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     private static final Logger log = LoggerFactory.getLogger(FileConnection.class);
 
-    /** The largest {@code limits.header-bytes}, and room for the lines that load balancers add. */
+    /** The maximum value of {@code limits.header-bytes}, plus room for the headers that load balancers add. */
     private static final int MAX_HEADER_BYTES = 272 * 1024;
 
-    /** Netty's decoder keeps a buffer for the longest line that it has seen. After a longer one than this, it is replaced. */
+    /**
+     * If a request has a request line or header line longer than this, the HTTP decoder is replaced afterwards. This
+     * frees memory, because Netty's decoder never shrinks its line buffer.
+     */
     private static final int LONG_LINE_BYTES = 2 * 1024;
 
-    /** It cannot be replaced within a body, so only so many uploads of an application may have such a line. */
+    /**
+     * Limits how many uploads with a very long header line an application may have at once. Such a line enlarges the
+     * HTTP decoder's buffer, and that memory cannot be freed until the whole body has arrived.
+     */
     private static final int MAX_LONG_UPLOADS = 64;
 
-    /** Far longer than a load balancer keeps an idle connection, so that it never sends a request while this side closes. */
+    /**
+     * How long a connection may stay idle. This is much longer than the load balancer's idle timeout, so the load
+     * balancer always closes first. Otherwise this server might close just as a request arrives.
+     */
     private static final int IDLE_SECONDS = 120;
 
     private final Channel channel;
@@ -62,10 +71,10 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
     private boolean hasLongLine;
     private boolean isLongUpload;
 
-    /** Whether a part of the request's body has not arrived. */
+    /** Whether part of the request body has yet to arrive. */
     private boolean bodyPending;
 
-    /** Responses that have not been written completely. */
+    /** Number of responses that have not been written completely. */
     private int unanswered;
 
     private @Nullable Upload upload;
@@ -110,7 +119,8 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void begin(HttpRequest request) {
-        // One response may still lack its empty last write when the next request comes.
+        // Close the connection if requests are being pipelined. One outstanding response does not prove that: it may
+        // have been fully sent, with only its write callback still to run.
         if (script != null || unanswered > 1) {
             abort();
             return;
@@ -138,7 +148,10 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    /** Nobody wants the body, and no request follows it. The decoder would keep its longest line until the body ends. */
+    /**
+     * Discards all further input on this connection. This is for a final request whose body is not needed. The HTTP
+     * decoder is removed at once to free its buffer.
+     */
     private void discardInput() {
         hasLongLine = false;
         channel.pipeline().replace(HttpRequestDecoder.class, null, new SimpleChannelInboundHandler<ByteBuf>() {
@@ -147,12 +160,15 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
         });
     }
 
-    /** Whether there is memory to keep this request until its body has arrived. */
+    /** Returns whether there is enough memory to keep this request until its body has arrived. */
     boolean mayCollect() {
         return !(hasLongLine && bodyPending) || server.countLongUploads(0) < MAX_LONG_UPLOADS;
     }
 
-    /** Runs a script when the whole request has arrived. So a slow client occupies no PHP process, and PHP learns the body's length. */
+    /**
+     * Buffers the request and runs the script once it is complete. This keeps slow clients from occupying a PHP process
+     * and gives PHP the body length.
+     */
     void collect(FastCgiRequest request, PhpServer php) {
         upload = new Upload(request, php);
         isLongUpload = hasLongLine && bodyPending;
@@ -216,13 +232,16 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
         if (keepAlive && !bodyPending) {
             write(head);
         } else {
-            // The cache may give the same head to other connections.
+            // Copy the head, because the cache may share it with other connections.
             HttpHeaders closing = head.headers().copy().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
             write(new DefaultHttpResponse(head.protocolVersion(), head.status(), closing));
         }
     }
 
-    /** Writes a buffer or a region of a file. A failure closes the connection, so the load balancer sees that the response is cut. */
+    /**
+     * Writes a buffer or file region. A failure closes the connection, so that the load balancer can tell that the
+     * response is truncated.
+     */
     void write(Object part) {
         var unused = channel.write(part, channel.voidPromise());
     }
@@ -235,7 +254,10 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
         return channel.isWritable();
     }
 
-    /** If a body is still arriving, the load balancer closes. A reset from here could destroy the response. */
+    /**
+     * Ends the response. If the request body is still arriving, the connection is left for the load balancer to close.
+     * Closing it here with unread data would cause a TCP reset, which could discard the response.
+     */
     ChannelFuture endResponse() {
         script = null;
         boolean closes = !keepAlive && !bodyPending;
@@ -247,7 +269,7 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
         });
     }
 
-    /** Closes the connection after what has been written, without ending the response. */
+    /** Flushes pending data and closes the connection without completing the response. */
     void cut() {
         var unused = channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     }

@@ -21,21 +21,28 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Answers a request for a file: chooses a precompressed copy, then applies conditions and ranges to it. Made for one request. */
+/**
+ * Builds the response for a static file by choosing a precompressed copy and then applying conditional and range
+ * headers. Each instance handles one request.
+ */
 final class FileResponses {
 
     private record Encoding(String name, String suffix) {}
 
-    /** If a client likes several equally, it gets the first one. */
+    /** The supported encodings. If a client gives several the same weight, the earliest in this list is used. */
     private static final List<Encoding> ENCODINGS =
             List.of(new Encoding("br", ".br"), new Encoding("zstd", ".zst"), new Encoding("gzip", ".gz"));
 
-    /** A compressed copy that is so much older than its file is left from an earlier version. A deployment copies in any order. */
+    /**
+     * A compressed copy is ignored if it is this much older than the original. Some tolerance is needed, because a
+     * deployment may copy files in any order.
+     */
     private static final Duration STALE = Duration.ofMinutes(1);
 
     /**
-     * A file up to this size is read, and leaves with its header in one packet. That halves the load balancer's work. The socket takes it at
-     * once, so no connection holds it.
+     * Files up to this size are read into memory and sent together with the headers, which halves the load balancer's
+     * work. The size fits in the socket's send buffer, so the memory is released immediately even if the client is
+     * slow.
      */
     static final int SMALL_BYTES = 32 * 1024;
 
@@ -45,7 +52,7 @@ final class FileResponses {
     private final Semaphore multiparts;
     private final List<Entry> sources = new ArrayList<>();
 
-    /** @param multiparts a permit for each response with several ranges; without one, the whole file is sent */
+    /** @param multiparts limits concurrent multi-range responses. If no permit is available, the whole file is sent */
     FileResponses(DocumentRoot root, Resolver resolver, HttpHeaders request, Semaphore multiparts) {
         this.multiparts = multiparts;
         this.root = root;
@@ -98,7 +105,7 @@ final class FileResponses {
         }
     }
 
-    /** The files that have decided the response: the original, then its copies. */
+    /** Returns the files that determined the response: the original, followed by its compressed copies. */
     List<Entry> sources() {
         return sources;
     }
@@ -111,7 +118,8 @@ final class FileResponses {
         String header = request.get(HttpHeaderNames.RANGE);
         List<ByteRange> ranges =
                 header != null && mayBePart ? ByteRange.parse(header, size).orElse(null) : null;
-        // Content-Encoding would seem to apply to a body of several parts as a whole.
+        // Send the whole file if the ranges cannot be served. That includes multiple ranges of a compressed file: the
+        // client would try to decompress the whole multipart body, not just its parts.
         if (ranges == null
                 || (ranges.size() > 1
                         && (head.headers().contains(HttpHeaderNames.CONTENT_ENCODING) || !multiparts.tryAcquire()))) {
@@ -134,7 +142,10 @@ final class FileResponses {
         return new Response(head, List.of(Response.region(file, range.first(), range.length())), file);
     }
 
-    /** If the file has just shrunk, returns a region, which cuts the response. */
+    /**
+     * Reads a small file into a buffer. If the file has just shrunk, returns a file region instead, whose failed
+     * transfer aborts the response.
+     */
     private static Object read(FileChannel file, int size) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(size);
         return file.read(bytes, 0) == size ? Unpooled.wrappedBuffer(bytes.array()) : Response.region(file, 0, size);

@@ -29,10 +29,16 @@ import java.util.function.BooleanSupplier;
 /** Serves the directory of one application. */
 public final class FileServer implements LocalServer {
 
-    /** Bounds what the kernel holds for a slow download. It doubles the number. Enough for 400 Mbit/s at 10 ms. */
+    /**
+     * The socket send buffer size, which limits the kernel memory that a slow download can occupy. Linux doubles this
+     * value, giving enough for 400 Mbit/s at 10 ms latency.
+     */
     private static final int SEND_BUFFER_BYTES = 256 * 1024;
 
-    /** Responses with several ranges at a time. Each holds the headers of all its parts until the client has read them. */
+    /**
+     * Maximum number of concurrent multi-range responses. Each keeps the headers of all its parts in memory until the
+     * client has read them.
+     */
     static final int MAX_MULTIPARTS = 8;
 
     private final Semaphore multiparts = new Semaphore(MAX_MULTIPARTS);
@@ -43,7 +49,7 @@ public final class FileServer implements LocalServer {
     private final Optional<PhpServer> php;
     private final FailureLog bugs = new FailureLog("files");
 
-    /** Uploads in progress whose header has a long line. */
+    /** Number of uploads in progress that have a long header line. */
     private int longUploads;
 
     /** @param held whether the application is stopped on purpose at the moment */
@@ -67,7 +73,7 @@ public final class FileServer implements LocalServer {
         connection.config().setAutoRead(true);
     }
 
-    /** Answers a request, or begins to collect it for a script. */
+    /** Responds to a request, or starts buffering it for a script. */
     void handle(HttpRequest request, FileConnection client) {
         FileCache.Lookup lookup = cache.lookUp(this, request);
         Response cached = reads(request) ? lookup.response() : null;
@@ -92,7 +98,8 @@ public final class FileServer implements LocalServer {
         try {
             root = new DocumentRoot(settings);
         } catch (IOException e) {
-            // Not 404, which would tell caches and search engines that the pages are gone. checkPaths reports it.
+            // Answer 503 if the application's directory is unavailable. A 404 would tell caches and search engines that
+            // the pages are gone. checkPaths() reports the problem to the operator.
             client.respond(Response.of(HttpResponseStatus.SERVICE_UNAVAILABLE));
             return;
         }
@@ -117,7 +124,10 @@ public final class FileServer implements LocalServer {
         }
     }
 
-    /** Empty if the target is no path, has a bad escape or a zero byte, or climbs above the root. */
+    /**
+     * Returns the decoded path of a request target. Returns empty if the target is not a path, contains an invalid
+     * escape or NUL byte, or escapes the root.
+     */
     static Optional<String> decodedPath(String target) {
         String path = target.substring(0, target.length() - query(target).length());
         boolean valid = path.startsWith("/")
@@ -126,13 +136,23 @@ public final class FileServer implements LocalServer {
         return valid ? Optional.of(RequestPath.of(path).decoded()) : Optional.empty();
     }
 
-    /** The query with its question mark; may be empty. */
+    /** Returns the query including its question mark, or an empty string. */
     private static String query(String target) {
         int question = target.indexOf('?');
         return question < 0 ? "" : target.substring(question);
     }
 
-    /** Obeys {@link LocalContent#FILE_HEADER}. Returns empty if the request is served as usual. */
+    /**
+     * Handles the {@link LocalContent#FILE_HEADER} request header. A path may be served by an index or fallback file,
+     * such as {@code /index.html} for {@code /}. A load balancer uses the header in two ways:
+     *
+     * <ul>
+     * <li>To ask which file that is. The response names the file.
+     * <li>To state which file it expects. The response is 503 if a different file would be served.
+     * </ul>
+     *
+     * @return the response, or empty if the request should be served normally
+     */
     private static Optional<Response> checkSubstitute(HttpRequest request, String substitute) {
         String checked = request.headers().get(LocalContent.FILE_HEADER);
         if (LocalContent.QUESTION.equals(checked)) {
@@ -170,7 +190,8 @@ public final class FileServer implements LocalServer {
         }
         boolean reads = reads(request);
         if (answer instanceof Resolver.AddSlash) {
-            // After 301, a client would repeat a POST as a GET.
+            // Redirect GET and HEAD with 301, and other methods with 308. After a 301, a client would turn a POST into
+            // a GET.
             return Response.of(reads ? HttpResponseStatus.MOVED_PERMANENTLY : HttpResponseStatus.PERMANENT_REDIRECT)
                     .with(HttpHeaderNames.LOCATION, RequestPath.encode(path) + "/" + query(request.uri()));
         }
@@ -183,7 +204,7 @@ public final class FileServer implements LocalServer {
         DocumentRoot.Entry file = ((Resolver.StaticFile) answer).file();
         FileResponses responses = new FileResponses(root, resolver, request.headers(), multiparts);
         Response response = responses.of(file);
-        // The fallback and the target of a link depend on directories that the cache does not check.
+        // Do not cache fallbacks or symlinked files, because they depend on directories that the cache does not check.
         String ownPath = path.endsWith("/") ? path + file.name() : path;
         if (file.path().equals(ownPath) && responses.sources().stream().noneMatch(root::isLinked)) {
             lookup.keep(response, settings.dir(), responses.sources());
@@ -191,7 +212,7 @@ public final class FileServer implements LocalServer {
         return response;
     }
 
-    /** The answer to a request for which the disk has failed. */
+    /** Returns the error response for a file system failure. */
     Response failure(IOException cause) {
         if (cause instanceof AccessDeniedException) {
             return Response.of(HttpResponseStatus.FORBIDDEN);
@@ -212,7 +233,7 @@ public final class FileServer implements LocalServer {
         bugs.add(cause);
     }
 
-    /** Changes the number of uploads whose header has a long line, and returns it. */
+    /** Adds {@code change} to the number of uploads with a long header line, and returns the new count. */
     int countLongUploads(int change) {
         longUploads += change;
         return longUploads;

@@ -10,14 +10,15 @@ import java.util.function.BooleanSupplier;
 /**
  * Creates the file servers of a process, which share one cache and one directory for temporary files.
  *
- * <p>This is not a lambda in {@code FilesModule}, because every process would then load {@link LocalServer}. A backend takes that as the
- * sign that it carries the traffic of clients, and loads the proxy's transport in advance.
+ * <p>Do not replace this class with a lambda in {@code FilesModule}. The lambda would load {@link LocalServer} in every
+ * backend, even one that serves no files. That in turn would make the backend preload proxy classes that it does not
+ * need.
  */
 public final class FileServers implements DirectoryServers {
     private final TemporaryFiles temporary;
     private final FileCache cache = new FileCache();
 
-    /** @param state the directory for temporary files; empty for that of the system */
+    /** @param state the directory for temporary files; empty to use the system's temporary directory */
     public FileServers(Optional<Path> state) {
         this.temporary = new TemporaryFiles(state);
     }

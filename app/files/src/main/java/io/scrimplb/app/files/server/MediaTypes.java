@@ -5,10 +5,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The media type of a file, by the end of its name. The table is built in, so that all machines answer alike. */
+/** Maps file extensions to media types. The table is built in, so that all machines respond identically. */
 final class MediaTypes {
 
-    /** HTML, CSS and XML name their own encoding. Plain text cannot. */
+    /**
+     * Each line has a media type and its extensions. Only plain text types specify a charset, because HTML, CSS and XML
+     * declare their own.
+     */
     private static final String TABLE = """
             text/html html htm
             text/css css
@@ -108,7 +111,7 @@ final class MediaTypes {
         return BY_EXTENSION.getOrDefault(extension, "application/octet-stream");
     }
 
-    /** Whether it is a page, or a picture, style sheet or script for one. */
+    /** Returns whether the file is an HTML page, image, style sheet or JavaScript file. */
     static boolean isPartOfPage(String name) {
         String type = of(name);
         return type.startsWith("image/")

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The php-fpm of an application: connects to it, and reports what goes wrong there. */
+/** Connects to an application's php-fpm server and reports its errors. */
 final class PhpServer {
 
     private static final Logger log = LoggerFactory.getLogger(PhpServer.class);
@@ -46,10 +46,10 @@ final class PhpServer {
     private final AllowedDirs allowed;
     private final ApplicationProblem problem;
 
-    /** Clients can make scripts complain. */
+    /** Limits the rate of log messages, because clients can trigger script errors. */
     private final LogLimiter limiter;
 
-    /** Where the last connection was made. */
+    /** The event loop of the most recent connection. */
     private @Nullable EventLoop loop;
 
     private boolean stopped;
@@ -62,7 +62,10 @@ final class PhpServer {
         this.problem = new ApplicationProblem(application, held);
     }
 
-    /** Each request has a connection of its own. A kept one would occupy a PHP process, and might close just when a request is sent. */
+    /**
+     * Opens a connection for one request. Connections are not reused, because an idle connection occupies a PHP process
+     * and might close just as a request is sent.
+     */
     ChannelFuture connect(EventLoop loop, ChannelHandler handler) throws IOException {
         this.loop = loop;
         Bootstrap client = new Bootstrap()
@@ -76,7 +79,7 @@ final class PhpServer {
             ChannelFactory<Channel> only = () -> connected;
             return client.channelFactory(only).register();
         }
-        // A host name is looked up on this loop, which may block. The JDK keeps the answer for 30 s.
+        // A host name is resolved on this event loop, which may block. The JDK caches the result for 30 s.
         return client.channel(NioSocketChannel.class).connect(address);
     }
 
@@ -93,7 +96,7 @@ final class PhpServer {
         problem.clear();
     }
 
-    /** Whether php-fpm has refused the last connection. One that is only busy has not stopped. */
+    /** Returns whether php-fpm refused the last connection. A server that is merely busy does not count as stopped. */
     boolean hasStopped() {
         return stopped;
     }
@@ -107,7 +110,12 @@ final class PhpServer {
         }
     }
 
-    /** Looks at the socket. After a failure it also tries to connect, because load balancers may send no requests here any more. */
+    /**
+     * Returns any problem with php-fpm's Unix socket.
+     *
+     * <p>If the last connection to php-fpm failed, this method also tries to connect again. Load balancers may have
+     * stopped sending requests, so nothing else would notice that php-fpm is back.
+     */
     Optional<Problem> check() {
         if (loop != null && (stopped || problem().isPresent())) {
             probe(loop);

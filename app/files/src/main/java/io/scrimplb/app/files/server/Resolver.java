@@ -9,23 +9,29 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Decides what answers a path: a file, a script, an index file, a listing or the fallback. Made for one request. */
+/**
+ * Resolves a request path to a file, script, index file, directory listing or the fallback. Each instance handles one
+ * request.
+ */
 final class Resolver {
 
     private static final String SCRIPT = ".php";
 
-    /** Also matches what editors and people leave behind, such as {@code config.php~} and {@code config.php.bak}. */
+    /** Matches PHP source files, including backup copies such as {@code config.php~} and {@code config.php.bak}. */
     private static final Pattern SOURCE = Pattern.compile("(?i)\\.(php[0-9s]?|phtml)(?![a-z0-9])");
 
-    /** These are ordinary downloads on a site without PHP. */
+    /**
+     * Matches .inc and .phar files. They are treated as source code if PHP is enabled, and as ordinary downloads
+     * otherwise.
+     */
     private static final Pattern INCLUDED_SOURCE = Pattern.compile("(?i)\\.(inc|phar)(?![a-z0-9])");
 
-    /** What answers. */
+    /** The result of resolving a path. */
     sealed interface Answer {}
 
     record Refusal(HttpResponseStatus status) implements Answer {}
 
-    /** The path is that of a directory, and lacks the slash at its end. */
+    /** The path refers to a directory but has no trailing slash. */
     record AddSlash() implements Answer {}
 
     record StaticFile(Entry file) implements Answer {}
@@ -61,7 +67,10 @@ final class Resolver {
         return found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
     }
 
-    /** The percent-encoded path of the index file or fallback that answers in place of a path; else {@link LocalContent#NO_SUBSTITUTE}. */
+    /**
+     * Returns the percent-encoded path of the index file or fallback that is served instead of {@code path}, or {@link
+     * LocalContent#NO_SUBSTITUTE} if there is none.
+     */
     static String substitute(String path, Answer answer) {
         String served = path;
         if (answer instanceof StaticFile file) {
@@ -72,7 +81,10 @@ final class Resolver {
         return served.equals(path) ? LocalContent.NO_SUBSTITUTE : RequestPath.encode(served);
     }
 
-    /** The first segment that ends in .php and is no directory has to be the script. So {@code /picture.jpg/x.php} runs nothing. */
+    /**
+     * Finds the PHP script in a path. The search stops at the first segment that ends in .php and is not a directory.
+     * If no such file exists, the answer is "not found", so {@code /picture.jpg/x.php} executes nothing.
+     */
     private Optional<Answer> script(String path) throws IOException {
         String segments = path + "/";
         for (int at = segments.indexOf(SCRIPT + "/"); at >= 0; at = segments.indexOf(SCRIPT + "/", at + 1)) {
@@ -125,7 +137,7 @@ final class Resolver {
         return maySend(file) ? new StaticFile(file) : NOT_FOUND;
     }
 
-    /** Whether a client may see the bytes of a file, or the names in a directory. */
+    /** Returns whether a client may see the contents of a file or directory. */
     boolean maySend(Entry entry) {
         return !DocumentRoot.isHidden(entry.path())
                 && (entry.isDirectory() || !(isSource(entry.name()) || isSource(entry.realName())));

@@ -21,8 +21,8 @@ import java.util.List;
 /**
  * A complete response.
  *
- * @param body buffers on the heap, and regions of a file, which the kernel sends
- * @param file is closed when the response has been sent
+ * @param body a sequence of heap buffers and file regions; the kernel sends the regions directly
+ * @param file the resource to close after the response has been sent
  */
 record Response(HttpResponse head, List<Object> body, Closeable file) {
 
@@ -32,7 +32,7 @@ record Response(HttpResponse head, List<Object> body, Closeable file) {
         return head;
     }
 
-    /** A response that only tells its status. A load balancer may put an error page in its place. */
+    /** Returns a response whose body is just the status text. A load balancer may replace it with an error page. */
     static Response of(HttpResponseStatus status) {
         ByteBuf text = text(status + "\n");
         HttpResponse head = head(status);
@@ -48,12 +48,12 @@ record Response(HttpResponse head, List<Object> body, Closeable file) {
         return this;
     }
 
-    /** Needs no release. */
+    /** Wraps an ISO-8859-1 string in a buffer that does not need to be released. */
     static ByteBuf text(String bytes) {
         return Unpooled.wrappedBuffer(bytes.getBytes(ISO_8859_1));
     }
 
-    /** A part of a file. Unlike Netty's own, it leaves the file open for further parts. */
+    /** Returns a file region that, unlike Netty's default, leaves the file open for further regions. */
     static FileRegion region(FileChannel file, long position, long count) {
         return new DefaultFileRegion(file, position, count) {
             @Override
@@ -65,7 +65,7 @@ record Response(HttpResponse head, List<Object> body, Closeable file) {
         try {
             file.close();
         } catch (IOException ignored) {
-            // The descriptor is gone all the same, and nothing that was written is needed any more.
+            // The descriptor is released anyway, and the written data is no longer needed.
         }
     }
 }

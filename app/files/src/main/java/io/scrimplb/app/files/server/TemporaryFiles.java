@@ -15,7 +15,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Files for uploads and listings on their way. Together they take at most half of the disk's free space. Thread-safe. */
+/**
+ * Creates temporary files that buffer uploads and directory listings. Together they use at most half of the free disk
+ * space. Thread-safe.
+ */
 public final class TemporaryFiles {
 
     private static final Set<StandardOpenOption> NEW_WITHOUT_NAME = Set.of(
@@ -27,12 +30,15 @@ public final class TemporaryFiles {
     private final Optional<Path> preferred;
     private final AtomicLong usedBytes = new AtomicLong();
 
-    /** @param preferred is used if it can be written. The directory of the system is often small, or in memory */
+    /**
+     * @param preferred the directory to use if it is writable. The system's temporary directory is often small or
+     *     memory-backed
+     */
     public TemporaryFiles(Optional<Path> preferred) {
         this.preferred = preferred;
     }
 
-    /** A file cannot be made or cannot grow. */
+    /** Thrown when a temporary file cannot be created or extended. */
     static final class NoSpaceException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -56,7 +62,7 @@ public final class TemporaryFiles {
         }
     }
 
-    /** One file. It has no name, so not even a crash leaves it behind. Not thread-safe. */
+    /** A temporary file. It is unlinked when opened, so even a crash does not leave it behind. Not thread-safe. */
     final class Spool implements Closeable {
         private final Path directory;
         private final FileChannel file;
@@ -68,7 +74,7 @@ public final class TemporaryFiles {
             this.file = file;
         }
 
-        /** Reads all of a buffer, and does not release it. */
+        /** Appends all readable bytes of a buffer without releasing it. */
         void append(ByteBuf bytes) throws NoSpaceException {
             size += bytes.readableBytes();
             if (usedBytes.addAndGet(bytes.readableBytes()) > directory.toFile().getUsableSpace()) {
@@ -98,7 +104,7 @@ public final class TemporaryFiles {
             try {
                 file.close();
             } catch (IOException ignored) {
-                // The descriptor is gone all the same, and the content is not needed any more.
+                // The descriptor is released anyway, and the contents are no longer needed.
             }
         }
     }

@@ -10,16 +10,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What tells the versions of a file apart, and the conditions of a request that refer to it (RFC 9110, 13).
+ * The ETag and modification time of a file, used to evaluate conditional requests (RFC 9110, 13).
  *
- * @param etag with its quotes
- * @param modified seconds since 1970
+ * @param etag the entity tag, including its quotes
+ * @param modified the modification time in seconds since the epoch
  */
 record Validators(String etag, long modified) {
 
     /**
-     * Two machines give the same tag to copies with the same time and size. It never ends in {@code -gzip}, which marks what a load
-     * balancer has compressed.
+     * Derives the validators from a file's time and size, so that identical copies get the same ETag on all machines.
+     * The tag never ends in {@code -gzip}, which marks responses compressed by a load balancer.
      */
     static Validators of(Instant modified, long size, Optional<String> encoding) {
         String time = Long.toHexString(modified.getEpochSecond())
@@ -34,7 +34,7 @@ record Validators(String etag, long modified) {
         response.set(HttpHeaderNames.ETAG, etag).set(HttpHeaderNames.LAST_MODIFIED, new Date(modified * 1000));
     }
 
-    /** Whether the answer is 412. */
+    /** Returns whether the request must be answered with 412 Precondition Failed. */
     boolean failsPrecondition(HttpHeaders request) {
         if (request.contains(HttpHeaderNames.IF_MATCH)) {
             return !isListed(request.getAll(HttpHeaderNames.IF_MATCH), false);
@@ -44,14 +44,18 @@ record Validators(String etag, long modified) {
                 .isPresent();
     }
 
-    /** Whether the answer is 304. The time has to be the same: after a rollback, the file is older than the client's copy. */
+    /**
+     * Returns whether the request can be answered with 304 Not Modified. {@code If-Modified-Since} must equal the
+     * file's time exactly. An older file does not count as unchanged, because a rollback may have replaced the client's
+     * version with an older one.
+     */
     boolean isUnchanged(HttpHeaders request) {
         return request.contains(HttpHeaderNames.IF_NONE_MATCH)
                 ? isListed(request.getAll(HttpHeaderNames.IF_NONE_MATCH), true)
                 : isTime(request, HttpHeaderNames.IF_MODIFIED_SINCE);
     }
 
-    /** Whether the parts that the client has are of this version. */
+    /** Returns whether the If-Range header is absent or matches this version of the file. */
     boolean allowsRange(HttpHeaders request) {
         String version = request.get(HttpHeaderNames.IF_RANGE);
         return version == null || version.equals(etag) || isTime(request, HttpHeaderNames.IF_RANGE);
@@ -61,7 +65,7 @@ record Validators(String etag, long modified) {
         return seconds(request, name).filter(time -> time == modified).isPresent();
     }
 
-    /** Empty if the header is missing or is no date. */
+    /** Returns a date header as seconds since the epoch, or empty if it is missing or invalid. */
     private static Optional<Long> seconds(HttpHeaders request, CharSequence name) {
         return Optional.ofNullable(request.get(name))
                 .map(DateFormatter::parseHttpDate)

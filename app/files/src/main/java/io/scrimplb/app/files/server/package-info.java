@@ -1,8 +1,9 @@
 /**
- * An HTTP server for one directory, with PHP by FastCGI. Its only clients are load balancers, which limit the time and size of requests.
+ * An HTTP server for a single directory, with PHP support through FastCGI. Its only clients are load balancers, which
+ * limit the duration and size of requests.
  *
- * <p>{@code Resolver} decides what answers, and {@code DocumentRoot} is the only class that opens
- * something in the directory. Everything runs on the event loop of the directory, and may block it while the disk works.
+ * <p>{@code Resolver} maps a path to a file or script, and {@code DocumentRoot} is the only class that opens anything
+ * in the directory. All code runs on the directory's event loop and may block it during disk I/O.
  */
 @NullMarked
 package io.scrimplb.app.files.server;

@@ -13,7 +13,10 @@ import io.scrimplb.membership.Role;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp orchestrator}: a load balancer that orchestrates, opens no port for clients, and that DNS never hands out. */
+/**
+ * Implements {@code scrimp orchestrator}, which runs a load balancer process for orchestration only. It opens no client
+ * ports and never appears in DNS answers.
+ */
 public final class OrchestratorCommand {
     private OrchestratorCommand() {}
 

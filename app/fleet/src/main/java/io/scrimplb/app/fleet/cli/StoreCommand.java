@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** {@code scrimp store migrate}, {@code move} and {@code prune}. */
+/** Implements {@code scrimp store migrate}, {@code move} and {@code prune}. */
 public final class StoreCommand {
-    /** A migration may take longer than anything that a load balancer asks. */
+    /** Database timeout for these commands. A migration may take longer than a load balancer's normal queries. */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final CommandContext context;
@@ -39,9 +39,9 @@ public final class StoreCommand {
             .description("Role that owns the tables. Its password comes from PGPASSWORD or ~/.pgpass. Default: the"
                     + " store's configured user")
             .build();
-    /** Only for {@code move}. */
+    /** The {@code --to} option; null unless the command is {@code move}. */
     private @Nullable OptionSpec target;
-    /** Only for {@code prune}. */
+    /** The {@code --keep-days} option; null unless the command is {@code prune}. */
     private @Nullable OptionSpec keepDays;
 
     private StoreCommand(CommandContext context, String name, String description, String example) {
@@ -145,7 +145,7 @@ public final class StoreCommand {
     private String advice(SQLException failure) {
         return switch (String.valueOf(failure.getSQLState())) {
             case "42501" -> "; specify the owner of the database with --owner";
-            // The driver has no password, or the server does not take it.
+            // The password is missing or was rejected by the server.
             case "08004", "28P01" -> String.valueOf(failure.getMessage()).contains("password") ? passwordAdvice() : "";
             default -> "";
         };

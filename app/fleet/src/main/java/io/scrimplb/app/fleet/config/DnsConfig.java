@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a load balancer takes part in DNS.
+ * The DNS settings of a load balancer.
  *
- * @param handOut whether clients get the addresses of this load balancer
- * @param publicAddresses those addresses; empty for its address in the cluster
- * @param weight 1 to 1000; its share of weighted answers while all load balancers are equally busy
- * @param ttl how long resolvers may keep an answer, at least 1 s
- * @param maxStopWait longest time that a load balancer serves on after it has left the answers
- * @param server empty if this load balancer answers no queries
- * @param update empty if it keeps no records at another name server
+ * @param handOut whether this load balancer's addresses are included in DNS answers
+ * @param publicAddresses the addresses to publish; empty to use its cluster address
+ * @param weight its share of weighted answers when all load balancers are equally busy, from 1 to 1000
+ * @param ttl how long resolvers may cache an answer; at least 1 s
+ * @param maxStopWait the maximum time that a stopping load balancer keeps serving after it is removed from the answers
+ * @param server empty if this load balancer does not answer queries
+ * @param update empty if it does not maintain records on an external name server
  */
 public record DnsConfig(
         boolean handOut,
@@ -29,7 +29,10 @@ public record DnsConfig(
         Optional<Server> server,
         Optional<Update> update)
         implements RoutingHints {
-    /** For a load balancer without the key {@code dns}. Others hand it out. */
+    /**
+     * The defaults for a load balancer without a {@code dns} section. It runs no name server, but load balancers that
+     * do will include its address in their answers.
+     */
     public static final DnsConfig NONE =
             new DnsConfig(true, List.of(), 100, Duration.ZERO, Duration.ZERO, Optional.empty(), Optional.empty());
 
@@ -37,7 +40,7 @@ public record DnsConfig(
         publicAddresses = List.copyOf(publicAddresses);
     }
 
-    /** The settings of a load balancer, which are {@link #NONE} without the key. */
+    /** Returns a load balancer's DNS settings, or {@link #NONE} if it has no {@code dns} section. */
     public static DnsConfig of(LoadBalancerConfig config) {
         return config.section(DnsConfig.class).orElse(NONE);
     }
@@ -47,7 +50,7 @@ public record DnsConfig(
         return server.map(Server::address);
     }
 
-    /** Whether this load balancer gives addresses to clients, itself or through another name server. */
+    /** Returns whether this load balancer publishes DNS records, either directly or through an external name server. */
     public boolean publishesRecords() {
         return server.isPresent() || update.isPresent();
     }
@@ -71,16 +74,16 @@ public record DnsConfig(
             int addressesPerAnswer,
             int rateLimit) {}
 
-    /** @param value printable ASCII, in the form that {@link RecordType} shows */
+    /** @param value printable ASCII in the format documented for the {@link RecordType} */
     public record FixedRecord(String name, RecordType type, String value) {}
 
     /** The types of fixed records. */
     public enum RecordType {
-        /** {@code 0 issue letsencrypt.org}, without quotes. */
+        /** A value such as {@code 0 issue letsencrypt.org}, without quotes. */
         CAA,
-        /** {@code other.example.com}. */
+        /** A value such as {@code other.example.com}. */
         CNAME,
-        /** {@code 10 mail.example.com}. */
+        /** A value such as {@code 10 mail.example.com}. */
         MX,
         /** Any text. */
         TXT
@@ -89,19 +92,19 @@ public record DnsConfig(
     /** @param addresses needed if the name is in the zone */
     public record NameServer(String name, List<InetAddress> addresses) {}
 
-    /** Which addresses an answer has. */
+    /** Determines which addresses are included in an answer. */
     public enum Policy {
-        /** All in turn. */
+        /** Rotates through all addresses. */
         ROUND_ROBIN,
-        /** At random, and those of less busy load balancers more often. */
+        /** Picks addresses at random, favoring less busy load balancers. */
         WEIGHTED
     }
 
     /**
-     * Records at another name server.
+     * Settings for maintaining records on an external name server.
      *
-     * @param name whose A and AAAA records are kept
-     * @param zone the zone of that server, which contains the name
+     * @param name the name whose A and AAAA records are maintained
+     * @param zone the zone on that server that contains the name
      */
     public record Update(String name, String zone, DnsProvider target) {}
 }

@@ -41,7 +41,7 @@ final class DnsRecordSchema {
 
     private DnsRecordSchema() {}
 
-    /** @param withAddresses names that have records anyway */
+    /** @param withAddresses the names that already have address records */
     static void check(List<Values> records, Set<String> withAddresses, ProblemList problems) {
         for (Values record : records) {
             record.find(TYPE).ifPresent(type -> {

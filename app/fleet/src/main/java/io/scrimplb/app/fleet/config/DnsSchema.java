@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 
 /** The keys of {@code dns}. */
 public final class DnsSchema implements ConfigSection {
-    /** Leaves room for the names that are made from it, such as hostmaster.ZONE. */
+    /** Maximum length of a zone name. Leaves room for derived names such as hostmaster.ZONE. */
     private static final int MAX_ZONE_CHARACTERS = 240;
 
     private static final int MAX_PUBLIC_ADDRESSES = 8;
@@ -144,8 +144,8 @@ public final class DnsSchema implements ConfigSection {
     }
 
     /**
-     * Turns off {@code hand-out} for a process that only orchestrates. It has no ports for clients, so its address must
-     * not appear in DNS answers.
+     * Keeps a process started with {@code scrimp orchestrator} out of the DNS answers, because it serves no clients.
+     * This is done by setting {@code hand-out} to false.
      */
     @Override
     public Optional<ConfigNode.Mapping> fromFlags(Overrides flags) {
@@ -251,7 +251,8 @@ public final class DnsSchema implements ConfigSection {
                         .map(each -> new DnsConfig.NameServer(each.need(SERVER_NAME), each.need(SERVER_ADDRESSES)))
                         .toList(),
                 policy,
-                // Resolvers shuffle an answer, so weights only work by leaving addresses out.
+                // Return a single address per answer with the weighted policy. Resolvers shuffle the addresses in an
+                // answer, so ordering several addresses by weight would have no effect.
                 policy == DnsConfig.Policy.WEIGHTED ? 1 : 4,
                 dns.need(RATE_LIMIT));
     }

@@ -14,8 +14,9 @@ import java.util.Set;
 /**
  * Settings of the orchestrator.
  *
- * @param primary name of the member that may add and remove machines; empty with a database, and perhaps in a dry run
- * @param groups what is scaled; their names are unique
+ * @param primary the name of the member that may add and remove machines; empty when a database is used, and optional
+ *     in a dry run
+ * @param groups the groups of machines to scale, which have unique names
  */
 public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optional<URI> prometheus, List<Group> groups)
         implements RoutingHints {
@@ -31,10 +32,10 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
     }
 
     /**
-     * Machines that do the same work.
+     * A group of interchangeable machines that is scaled as a unit.
      *
-     * @param application whose backends they are; empty for load balancers
-     * @param domains what the join token of a new backend allows; empty for any
+     * @param application the application that the machines run; empty for the group of load balancers
+     * @param domains the domains that a new backend's join token allows; empty to allow any domain
      * @param actuator empty only in a dry run
      */
     public record Group(
@@ -45,41 +46,41 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
             List<Rule> rules,
             Timing timing,
             Optional<Provider> actuator) {
-        /** Such as {@code application blog}. */
+        /** Returns the group's display name, such as {@code application blog}. */
         public String name() {
             return application.map(name -> "application " + name).orElse("load balancers");
         }
     }
 
-    /** The keys of the same names explain these. */
+    /** The delays and timeouts of a group. Each is documented by the configuration key of the same name. */
     public record Timing(
             Duration sustain, Duration coolDown, Duration joinTimeout, Duration drainTime, Duration lostAfter) {}
 
     /**
-     * A value, and the range in which it changes nothing.
+     * A scaling rule, consisting of a measured value and the range within which no scaling occurs.
      *
-     * @param query in PromQL; present exactly if there is no metric
-     * @param below less than {@code above}
+     * @param query a PromQL query; present if and only if there is no metric
+     * @param below the lower threshold, which is less than {@code above}
      */
     public record Rule(Optional<Metric> metric, Optional<String> query, double above, double below) {
-        /** For people. */
+        /** Returns the metric name or the query, for use in messages. */
         public String label() {
             return metric.map(Metric::label).orElseGet(query::orElseThrow);
         }
     }
 
-    /** What the members measure themselves. */
+    /** The metrics that the members measure themselves. */
     public enum Metric {
-        /** Percent. */
+        /** CPU usage in percent. */
         CPU,
-        /** Percent. */
+        /** Memory usage in percent. */
         MEMORY,
         CONNECTIONS,
-        /** Per second. */
+        /** Requests per second. */
         REQUESTS,
-        /** Mbit/s, in and out together. */
+        /** Combined inbound and outbound traffic in Mbit/s. */
         BANDWIDTH,
-        /** Milliseconds. */
+        /** The 99th percentile latency in milliseconds. */
         P99;
 
         public String label() {
@@ -97,20 +98,20 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
     }
 
     /**
-     * What makes and removes machines. Each type has the values that it needs.
+     * Settings of the actuator that creates and removes machines. The values that its type requires are always present.
      *
      * @param start shell commands that start the member on a new machine
-     * @param token empty for none
+     * @param token the bearer token, or empty if there is none
      */
     public record Provider(
             ProviderType type, String start, Optional<Path> command, Optional<URI> url, String token, Server server) {
-        /** Without the token. */
+        /** Omits the token. */
         @Override
         public String toString() {
             return type.toString();
         }
     }
 
-    /** What is ordered from a cloud, in its words. Texts that are not set are empty. */
+    /** The server to order from a cloud provider, using the provider's identifiers. Unset values are empty strings. */
     public record Server(String region, String size, String image, List<String> sshKeys, String network) {}
 }

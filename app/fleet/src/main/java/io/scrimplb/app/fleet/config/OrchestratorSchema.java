@@ -175,7 +175,9 @@ public final class OrchestratorSchema implements ConfigSection {
                     PRIMARY,
                     "has no effect with the postgresql store, which elects the master with a lease; remove it");
         } else if (!database && !all.has(PRIMARY) && !all.is(DRY_RUN, dry -> dry)) {
-            // An orchestrator that hears no other one cannot know whether it is the only one or cut off.
+            // Without a database, the operator must name the one orchestrator that may add and remove machines. An
+            // orchestrator cannot tell whether the others are down or merely unreachable, so several could otherwise
+            // act at once.
             problems.add(
                     all,
                     PRIMARY,

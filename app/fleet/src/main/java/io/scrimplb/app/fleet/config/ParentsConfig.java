@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The load balancers one level up in a tree.
+ * Settings for connecting to the parents, which are the load balancers one level up in a tree.
  *
- * @param cluster how to join their cluster, as a backend would
- * @param seedSource where to find them
- * @param ports from which this load balancer takes one for each version of each application
- * @param sourceAddresses networks from which they connect, beside their addresses in their cluster
- * @param configuredTunnel empty for the default
+ * @param cluster how to join the parents' cluster as a backend
+ * @param seedSource where to find the parents
+ * @param ports the range from which one port is allocated for each version of each application
+ * @param sourceAddresses the networks from which parents may connect, in addition to their cluster addresses
+ * @param configuredTunnel the tunnel mode, or empty for the default
  */
 public record ParentsConfig(
         ClusterConfig cluster,
@@ -28,7 +28,10 @@ public record ParentsConfig(
         sourceAddresses = List.copyOf(sourceAddresses);
     }
 
-    /** Whether the parents reach this load balancer through connections that it makes. */
+    /**
+     * Returns the tunnel mode, which determines whether the parents reach this load balancer through its outbound
+     * connections.
+     */
     public TunnelMode tunnel() {
         return configuredTunnel.orElse(cluster.invited() ? TunnelMode.AUTO : TunnelMode.OFF);
     }

@@ -4,11 +4,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Where the shared configuration is kept.
+ * Settings for storing the shared configuration.
  *
- * @param database present if the type is {@code POSTGRESQL}. With the embedded store, only {@code scrimp store} uses it
- * @param pullInterval between two reads of the database while notifications do not arrive
- * @param probeInterval between two tests of the notifications
+ * @param database always present if the type is {@code POSTGRESQL}. With the embedded store, only {@code scrimp store}
+ *     uses it
+ * @param pullInterval how often to poll the database while notifications are not working
+ * @param probeInterval how often to test whether notifications are working
  */
 public record StoreConfig(Type type, Optional<Login> database, Duration pullInterval, Duration probeInterval) {
     /** The kinds of stores. */
@@ -18,13 +19,13 @@ public record StoreConfig(Type type, Optional<Login> database, Duration pullInte
     }
 
     /**
-     * How to reach the database.
+     * Database connection settings.
      *
      * @param url a JDBC URL without a password
-     * @param timeout for connecting and for each answer, at least 1 s
+     * @param timeout the timeout for connecting and for each response; at least 1 s
      */
     public record Login(String url, String user, Optional<String> password, Duration timeout) {
-        /** Without the password. */
+        /** Omits the password. */
         @Override
         public String toString() {
             return user + " at " + url;

@@ -57,7 +57,7 @@ public final class StoreSchema implements ConfigSection {
         return STORE;
     }
 
-    /** The messages do not repeat the URL, because it may contain a password. */
+    /** Validates the store settings. Error messages do not include the URL, because it may contain a password. */
     @Override
     public void check(Values store, Values root, ProblemList problems) {
         if (store.is(TYPE, StoreConfig.Type.POSTGRESQL::equals) && !store.has(URL)) {

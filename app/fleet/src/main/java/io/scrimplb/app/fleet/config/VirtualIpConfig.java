@@ -6,11 +6,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Addresses that one of several load balancers holds. Those with the same first address share them.
+ * Settings for virtual IP addresses, which are assigned to one load balancer at a time. Load balancers configured with
+ * the same first address form a failover group.
  *
- * @param addresses never empty; they move together
- * @param device the network interface; empty if only the hook moves the addresses
- * @param priority 1 to 255; the highest one takes addresses that nobody holds
+ * @param addresses the addresses, which always move together; never empty
+ * @param device the network interface; empty if the addresses are moved only by the operator's {@code hook} program
+ * @param priority from 1 to 255. If no load balancer has the addresses, the one with the highest priority takes them
  */
 public record VirtualIpConfig(List<Address> addresses, Optional<String> device, Optional<Path> hook, int priority) {
     public VirtualIpConfig {

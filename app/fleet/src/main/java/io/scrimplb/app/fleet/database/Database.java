@@ -17,11 +17,15 @@ import org.slf4j.LoggerFactory;
 public final class Database {
     private static final int MAX_ERROR_CHARS = 300;
 
-    /** Kept, or its level would be forgotten. */
+    /**
+     * Keeps the JDBC driver's logger alive. If it were garbage collected, it would be recreated with the default log
+     * level.
+     */
     private static final Logger DRIVER_LOG = Logger.getLogger("org.postgresql");
 
     static {
-        // It writes past our log, at every attempt to connect, what the exception says too.
+        // Turn off the driver's own logging. It bypasses our log, and only repeats errors that we also receive as
+        // exceptions.
         DRIVER_LOG.setLevel(Level.OFF);
     }
 
@@ -31,7 +35,7 @@ public final class Database {
         this.login = login;
     }
 
-    /** How long connecting and each answer may take. */
+    /** Returns the timeout for connecting and for each response. */
     public Duration timeout() {
         return login.timeout();
     }
@@ -47,16 +51,18 @@ public final class Database {
         properties.setProperty("user", login.user());
         login.password().ifPresent(password -> properties.setProperty("password", password));
         properties.setProperty("ApplicationName", "scrimp-" + purpose);
-        // Sends the name with the login, which saves a round trip.
+        // Makes the driver send the application name during login, which saves a round trip.
         properties.setProperty("assumeMinServerVersion", "13");
         String seconds = Long.toString(timeout().plusMillis(999).toSeconds());
         properties.setProperty("connectTimeout", seconds);
         properties.setProperty("socketTimeout", seconds);
         properties.setProperty("tcpKeepAlive", "true");
-        // A standby has no notifications. After a failover, what the driver remembers about the hosts is wrong.
+        // Connect only to the primary, because a standby delivers no notifications. Do not cache host roles, which
+        // change on failover.
         properties.setProperty("targetServerType", "primary");
         properties.setProperty("hostRecheckSeconds", "0");
-        // Details quote rows, and documents can contain secrets.
+        // Keep the server's error details out of exception messages. They can quote table rows, which may contain
+        // secrets.
         properties.setProperty("logServerErrorDetail", "false");
         Connection connection = new Driver().connect(login.url(), properties);
         if (connection == null) {
@@ -76,12 +82,12 @@ public final class Database {
         }
     }
 
-    /** Whether the server did not answer in time. */
+    /** Returns whether the failure is a socket timeout. */
     static boolean isTimeout(SQLException failure) {
         return failure.getCause() instanceof SocketTimeoutException;
     }
 
-    /** What went wrong, in one short line that is safe for a log. */
+    /** Returns a short, single-line description of the failure that is safe to log. */
     public static String reason(SQLException failure) {
         if (isTimeout(failure)) {
             return "it does not respond";

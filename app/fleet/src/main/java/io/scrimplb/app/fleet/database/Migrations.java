@@ -13,27 +13,29 @@ import java.util.Objects;
 import org.postgresql.PGConnection;
 
 /**
- * Makes and upgrades the schema {@code scrimp}.
+ * Creates and upgrades the {@code scrimp} schema.
  *
- * <p>To add a migration, put a script beside the others, append its name to {@link #SCRIPTS}, and add what load balancers may do
- * to {@code grants.sql}. Its version is its place in the list, from 1. Never change a released script, and only add to the schema:
- * older load balancers go on using it during an upgrade.
+ * <p>To add a migration, put its script next to the existing scripts, append its name to {@link #SCRIPTS}, and add the
+ * privileges that load balancers need to {@code grants.sql}. A migration's version is its 1-based position in the list.
+ * Never change a released script. Schema changes must be additive, because older load balancers keep using the schema
+ * during an upgrade.
  */
 public final class Migrations {
     private static final List<String> SCRIPTS =
             List.of("001-configuration.sql", "002-orchestrator.sql", "003-qualified-names.sql");
 
-    /** The version of the schema that this program makes. */
+    /** The schema version that this release creates. */
     public static final int LATEST = SCRIPTS.size();
 
     private Migrations() {}
 
     /**
-     * Applies the missing migrations and the grants in one transaction. Several processes may do so at the same time.
+     * Applies the missing migrations and the grants in one transaction. Safe to run from several processes
+     * concurrently.
      *
-     * @param owner a connection of a role that may create a schema, or owns it. Close it after a failure
-     * @param role the role of the load balancers
-     * @return the version before; 0 if there was no schema
+     * @param owner a connection whose role owns the schema or may create it. It must be closed after a failure
+     * @param role the database role of the load balancers
+     * @return the previous schema version, or 0 if there was no schema
      */
     public static int apply(Connection owner, String role) throws SQLException {
         owner.setAutoCommit(false);
@@ -58,7 +60,9 @@ public final class Migrations {
         return before;
     }
 
-    /** @throws SQLException with advice if the schema is missing, or older than this version */
+    /**
+     * @throws SQLException if the schema is missing or older than {@code version}; the message explains how to fix this
+     */
     public static void require(Connection connection, int version) throws SQLException {
         int found = version(connection);
         if (found < version) {

@@ -7,11 +7,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection that threads use in turn. It is opened when it is first needed, and replaced after every failure, which also
- * ends an open transaction. Thread-safe; all calls but {@link #close} block.
+ * A single database connection that threads use one at a time. It is opened lazily and replaced after any failure,
+ * which also aborts an open transaction. Thread-safe; all methods except {@link #close} block.
  */
 public final class ReconnectingConnection implements AutoCloseable {
-    /** Uses a connection, and leaves it in auto-commit mode unless it fails. */
+    /** An operation on the connection. On success, it must leave the connection in auto-commit mode. */
     @FunctionalInterface
     public interface Work<T> {
         T on(Connection connection) throws SQLException;
@@ -29,7 +29,9 @@ public final class ReconnectingConnection implements AutoCloseable {
         this.purpose = purpose;
     }
 
-    /** Runs work that may run twice: it is repeated if the server has closed the kept connection, as after its restart. */
+    /**
+     * Runs idempotent work, retrying once if the server had closed the cached connection, for example after a restart.
+     */
     public <T> T repeatable(Work<T> work) throws SQLException {
         boolean kept = connection != null;
         try {
@@ -78,13 +80,13 @@ public final class ReconnectingConnection implements AutoCloseable {
         }
     }
 
-    /** Whether the connection broke, or the server ended it (SQLSTATE 08 and 57P). */
+    /** Returns whether the connection broke or was terminated by the server (SQLSTATE 08 and 57P). */
     public static boolean isLost(SQLException failure) {
         String state = String.valueOf(failure.getSQLState());
         return state.startsWith("08") || state.startsWith("57P");
     }
 
-    /** Ends the work in progress with an exception. Idempotent. */
+    /** Closes the connection, causing any work in progress to fail. Idempotent. */
     @Override
     public void close() {
         closed = true;

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
-/** The addresses of one family, from which each answer gets some. Not thread-safe. */
+/** Selects the addresses for each DNS answer from the addresses of one IP family. Not thread-safe. */
 final class AddressPool {
     private final DnsConfig.Server config;
     private final RandomGenerator random;
@@ -20,7 +20,7 @@ final class AddressPool {
         this.random = random;
     }
 
-    /** Takes the addresses of a family, with their positive weights. */
+    /** Replaces the pool with the entries of {@code all} that belong to {@code family}. Weights must be positive. */
     void use(Map<InetAddress, Integer> all, Class<? extends InetAddress> family) {
         entries = all.entrySet().stream()
                 .filter(entry -> family.isInstance(entry.getKey()))
@@ -45,7 +45,7 @@ final class AddressPool {
         return picked;
     }
 
-    /** Draws by weight, without putting back. */
+    /** Draws a weighted random sample without replacement. */
     private List<InetAddress> draw(int count) {
         List<Map.Entry<InetAddress, Integer>> left = new ArrayList<>(entries);
         long total = 0;

@@ -7,15 +7,21 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/** The TXT records that this load balancer wants the name servers of the cluster to answer. Its heartbeats carry them. Thread-safe. */
+/**
+ * The ACME TXT records that this load balancer asks the cluster's name servers to serve. They are distributed in its
+ * heartbeats. Thread-safe.
+ */
 final class ChallengeRecords implements TxtStore {
-    /** Longer than a challenge takes. An order that is stopped does not remove its record. */
+    /**
+     * How long an ACME challenge record is served at most. This is ample for validation, and it cleans up records left
+     * behind by aborted certificate orders.
+     */
     static final Duration LIFETIME = Duration.ofMinutes(10);
 
     private final LongSupplier nanos;
     private final Map<TxtRecord, Long> addedAt = new HashMap<>();
 
-    /** @param nanos as {@link System#nanoTime} */
+    /** @param nanos a time source equivalent to {@link System#nanoTime} */
     ChallengeRecords(LongSupplier nanos) {
         this.nanos = nanos;
     }
@@ -30,7 +36,7 @@ final class ChallengeRecords implements TxtStore {
         addedAt.remove(record);
     }
 
-    /** The name of each value. */
+    /** Returns the unexpired records as a map from TXT value to record name. */
     synchronized Map<String, String> current() {
         addedAt.values().removeIf(added -> nanos.getAsLong() - added >= LIFETIME.toNanos());
         Map<String, String> names = new HashMap<>();

@@ -10,16 +10,16 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The message by which a load balancer reports its state to the name servers of the cluster, every second. Values beyond the limits are
- * cut.
+ * The status message that a load balancer sends to the cluster's name servers every second. Values that exceed the
+ * limits are truncated.
  *
- * @param addresses where clients reach the sender; empty if it must not be handed out now
- * @param weight its share of weighted answers, 1 to {@value #MAX_WEIGHT}
- * @param replaced whether a new process is about to serve at the same addresses
- * @param duty what the sender does for DNS
- * @param stopWaitMillis how long the receiver should serve on if it stopped now
- * @param leftOut ids of load balancers that must not be handed out, and for how many milliseconds
- * @param challenges TXT values that the name servers have to answer, each with its name
+ * @param addresses the sender's public addresses; empty if it must not appear in answers at the moment
+ * @param weight the sender's share of weighted answers, from 1 to {@value #MAX_WEIGHT}
+ * @param replaced whether a new process is about to serve on the same addresses
+ * @param duty the sender's role in DNS
+ * @param stopWaitMillis how long the receiver should keep serving if it began to stop now
+ * @param leftOut the IDs of load balancers to exclude from answers, each with a duration in milliseconds
+ * @param challenges the TXT values that the name servers must serve, each mapped to its record name
  */
 record DnsHeartbeat(
         @SkipInvalid List<InetAddress> addresses,
@@ -45,11 +45,14 @@ record DnsHeartbeat(
             DnsHeartbeat.class);
 
     enum Duty {
-        /** Only reports its state. */
+        /** The sender only reports its own state. */
         NONE,
-        /** Gives addresses to clients, and so wants the heartbeats of all others. */
+        /**
+         * The sender asks all other load balancers for their heartbeats. It publishes their addresses in DNS, and so
+         * must know which of them are alive.
+         */
         WATCHES,
-        /** The same, and is able to keep records at another name server. */
+        /** Like {@code WATCHES}, but the sender can also update records on an external name server. */
         UPDATES
     }
 

@@ -20,19 +20,25 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * Makes the response to a query (RFC 1035, with EDNS of RFC 6891). Only an answer from the zone is longer than its query. No I/O. Not
- * thread-safe, except for {@link #counts}.
+ * Builds responses to DNS queries (RFC 1035, with EDNS from RFC 6891). A response is never longer than its query unless
+ * it contains zone data. Performs no I/O. Not thread-safe, except for {@link #counts}.
  */
 final class DnsQueryHandler {
-    /** For queries and UDP responses. Fits every IPv6 path without fragments. */
+    /** Maximum size of a query or UDP response. This fits on any IPv6 path without fragmentation. */
     static final int MAX_BYTES = 1_232;
 
-    /** How much longer than its query a UDP response may be: 12 IPv6 addresses. Longer answers need TCP, which cannot be forged. */
+    /**
+     * Maximum number of bytes by which a UDP response may exceed its query, enough for 12 IPv6 addresses. Longer
+     * answers require TCP, where the source address cannot be spoofed.
+     */
     static final int MAX_GROWTH_BYTES = 12 * 28;
 
     private static final int PLAIN_UDP_BYTES = 512;
 
-    /** Services that answer any datagram, such as chargen, time and NTP, have ports below this one. */
+    /**
+     * A malformed query gets an error response only if its source port is at least this high. Lower ports may belong to
+     * services such as chargen, time and NTP. These answer any datagram, so responding could start an endless exchange.
+     */
     private static final int FIRST_CLIENT_PORT = 1_024;
 
     private final Zone zone;
@@ -49,7 +55,7 @@ final class DnsQueryHandler {
         this.limit = limit;
     }
 
-    /** Numbers of queries, by the label {@code result} of their metric. */
+    /** Returns the query counters, keyed by the metric's {@code result} label. */
     Map<String, LongAdder> counts() {
         return Map.of(
                 "answered", answered,
@@ -60,7 +66,7 @@ final class DnsQueryHandler {
                 "limited", limited);
     }
 
-    /** Returns null if nothing must be sent. */
+    /** Returns the response to a UDP query, or null if no response should be sent. */
     byte @Nullable [] udp(byte[] query, InetSocketAddress client, long nowNanos) {
         ResponseRateLimit.Verdict verdict = limit.judge(client.getAddress(), nowNanos);
         if (verdict == ResponseRateLimit.Verdict.DROP) {
@@ -73,20 +79,24 @@ final class DnsQueryHandler {
     }
 
     /**
-     * One forged packet can make another service send its response here. If that got an error, and the service answered again, the two
-     * would never stop. So the sender must be a client, and count at most one question, which no text does.
+     * Returns whether it is safe to answer a malformed query with an error.
+     *
+     * <p>By spoofing an address, an attacker can make this server and another UDP service answer each other forever.
+     * Datagrams that look like such a service's replies therefore get no answer. They come from a privileged port, or
+     * have a question count above 1, as any plain text does when read as a DNS header.
      */
     private static boolean mayGetError(byte[] query, InetSocketAddress client) {
         return client.getPort() >= FIRST_CLIENT_PORT && query[4] == 0 && (query[5] == 0 || query[5] == 1);
     }
 
-    /** Returns null if nothing must be sent. */
+    /** Returns the response to a TCP query, or null if no response should be sent. */
     byte @Nullable [] tcp(byte[] query) {
         return respond(query, false, false);
     }
 
     private byte @Nullable [] respond(byte[] wire, boolean udp, boolean truncate) {
-        // Answering a response could make two servers talk to each other for ever.
+        // Drop messages of an invalid size, and messages that are themselves responses (QR bit set). Answering a
+        // response could start an endless loop between two servers.
         if (wire.length < Header.LENGTH || wire.length > MAX_BYTES || (wire[2] & 0x80) != 0) {
             malformed.increment();
             return null;
@@ -113,7 +123,7 @@ final class DnsQueryHandler {
         }
         int room = PLAIN_UDP_BYTES;
         if (edns != null) {
-            // The record has the upper bits of the response code.
+            // The OPT record carries the upper bits of the response code.
             int upper = badVersion ? Rcode.BADVERS >> 4 : 0;
             response.addRecord(
                     new OPTRecord(MAX_BYTES, upper, 0, edns.getFlags() & ExtendedFlags.DO), Section.ADDITIONAL);
@@ -122,12 +132,12 @@ final class DnsQueryHandler {
         return response.toWire(udp ? Math.min(room, wire.length + MAX_GROWTH_BYTES) : Message.MAXLENGTH);
     }
 
-    /** Returns null unless it is one question, with or without EDNS. */
+    /** Parses a query. Returns null unless it consists of exactly one question and an optional EDNS record. */
     private static @Nullable Message parse(byte[] wire) {
         try {
             Header header = new Header(wire);
             int additional = header.getCount(Section.ADDITIONAL);
-            // Before parsing, so that a stranger cannot make the parser read hundreds of records.
+            // Check the counts before parsing, so that an attacker cannot make the parser read hundreds of records.
             if (header.getCount(Section.QUESTION) != 1
                     || header.getCount(Section.ANSWER) != 0
                     || header.getCount(Section.AUTHORITY) != 0
@@ -137,7 +147,8 @@ final class DnsQueryHandler {
             Message query = new Message(wire);
             Record question = query.getQuestion();
             List<Record> extra = query.getSection(Section.ADDITIONAL);
-            // A compressed name would be longer in the response than in the query.
+            // Reject a question that uses DNS name compression. The response would repeat the name in full and so be
+            // larger than the query, which helps amplification attacks.
             boolean whole = question != null
                     && Header.LENGTH + question.getName().length() <= wire.length
                     && Arrays.equals(
@@ -181,7 +192,7 @@ final class DnsQueryHandler {
         }
     }
 
-    /** Keeps the id, the operation and the flag RD. */
+    /** Returns a header-only response that copies the query's ID, opcode and RD flag. */
     private static byte[] headerOnly(byte[] query, int rcode) {
         byte[] response = new byte[Header.LENGTH];
         response[0] = query[0];

@@ -37,18 +37,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sockets of the name server, and the one thread that answers on them. Thread-safe.
+ * Manages the name server's sockets and the single thread that serves them. Thread-safe.
  *
- * <p>A client takes a UDP response only from the address that it asked, and a socket for all addresses cannot choose its sender. So
- * each address of the host gets a socket of its own. All sockets can be shared (SO_REUSEPORT), so that a new process answers before the
- * one that it replaces ends.
+ * <p>Each host address gets its own UDP socket, because a client accepts a response only from the address that it
+ * queried, and a wildcard socket cannot choose its source address. All sockets use SO_REUSEPORT, so that a new process
+ * can start answering before the old process exits.
  */
 final class DnsServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DnsServer.class);
 
     private static final ChannelOption<Boolean> SHARED = NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT);
     private static final int MAX_UDP_SOCKETS = 256;
-    /** For each socket. A client that lets more than this wait gets no further responses. */
+    /** Limits the unsent data per socket. No further responses are sent while the limit is exceeded. */
     private static final WriteBufferWaterMark UNSENT_BYTES = new WriteBufferWaterMark(8 << 10, 16 << 10);
 
     private final EventLoopGroup loop =
@@ -64,9 +64,9 @@ final class DnsServer implements AutoCloseable {
     private boolean closed;
 
     /**
-     * Opens no socket yet.
+     * Creates the server without opening any sockets.
      *
-     * @param virtual addresses that this host has only at times
+     * @param virtual virtual IP addresses, which this host does not always hold
      */
     DnsServer(InetSocketAddress address, List<InetAddress> virtual, Zone zone, DnsQueryHandler handler) {
         this.address = address;
@@ -83,14 +83,14 @@ final class DnsServer implements AutoCloseable {
         }
     }
 
-    /** As {@link Zone#useChallenges}. */
+    /** Sets the ACME challenge records; see {@link Zone#useChallenges}. */
     synchronized void useChallenges(Map<String, String> names) {
         if (!closed) {
             loop.execute(() -> zone.useChallenges(names));
         }
     }
 
-    /** Tries whether the port is free and permitted, without keeping it. */
+    /** Checks that the port can be bound, and releases it again. */
     synchronized void probe() throws IOException {
         if (!isAway()) {
             bindUdp(address.getAddress()).close().awaitUninterruptibly();
@@ -101,7 +101,7 @@ final class DnsServer implements AutoCloseable {
         return virtual.contains(address.getAddress()) && !HostAddresses.has(address.getAddress());
     }
 
-    /** Opens the sockets that are missing, and closes those of addresses that the host has lost. Blocks briefly. */
+    /** Opens any missing sockets, and closes the sockets for addresses that the host no longer has. Blocks briefly. */
     synchronized void listen() throws IOException {
         if (closed || isAway()) {
             return;
@@ -140,7 +140,7 @@ final class DnsServer implements AutoCloseable {
                 try {
                     udp.put(each, bindUdp(each));
                 } catch (IOException e) {
-                    // A new IPv6 address cannot be bound for a second. The next call tries again.
+                    // Binding fails during the first second after an IPv6 address is added. The next call tries again.
                     log.debug("{}", e.getMessage());
                 }
             }
@@ -153,7 +153,7 @@ final class DnsServer implements AutoCloseable {
                 .channelFactory((ChannelFactory<NioDatagramChannel>) NioDatagramChannel::new)
                 .option(SHARED, true)
                 .option(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT_BYTES)
-                // One byte more, so that a longer query can be told from one that fits.
+                // Read one extra byte to detect oversized queries.
                 .option(
                         ChannelOption.RECVBUF_ALLOCATOR,
                         new FixedRecvByteBufAllocator(DnsQueryHandler.MAX_BYTES + 1).maxMessagesPerRead(64))
@@ -193,7 +193,8 @@ final class DnsServer implements AutoCloseable {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            // Strangers can cause this with a sender that cannot be reached. The socket stays open.
+            // Only log the error, and keep the socket open. Anyone can make a send fail by forging an unreachable
+            // source address.
             log.debug("a DNS query got no response: {}", cause.toString());
         }
     }

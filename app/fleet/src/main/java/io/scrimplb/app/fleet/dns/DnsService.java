@@ -32,24 +32,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of a load balancer in DNS: it reports to others whether it may be handed out, and, if configured, answers queries and keeps records
- * elsewhere. Thread-safe.
+ * Implements a load balancer's DNS duties. It tells the other load balancers whether its addresses may be published. If
+ * configured, it also answers queries and updates records on an external name server. Thread-safe.
  */
 public final class DnsService implements AutoCloseable {
     public static final Descriptor DNS_QUERIES = new Descriptor("scrimp_dns_queries_total", "DNS queries.");
     public static final Descriptor DNS_ADDRESSES =
             new Descriptor("scrimp_dns_addresses", "Load balancer addresses returned in DNS responses.");
 
-    /** The topic of its heartbeats. */
+    /** The peer topic for DNS heartbeats. */
     public static final String TOPIC = "dns";
 
     private static final Logger log = LoggerFactory.getLogger(DnsService.class);
 
     private static final Duration TICK = Duration.ofMillis(250);
     private static final int TICKS_PER_HEARTBEAT = 4;
-    /** Added to the TTL: the time until every name server has left a load balancer out. */
+    /**
+     * Time for the removal of a load balancer to reach all name servers. It is added to the TTL when waiting for
+     * resolvers.
+     */
     private static final Duration SPREADING = Duration.ofSeconds(1);
-    /** A server without answers opens its port this late, so that it takes no queries from a process that it replaces. */
+    /**
+     * The longest delay between startup and opening the DNS port.
+     *
+     * <p>The port normally opens as soon as this process knows which addresses to answer with. During a restart it
+     * shares the port with the old process, so opening sooner would divert queries that only the old process can
+     * answer.
+     */
     private static final long LATEST_OPENING_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** A load balancer whose host has no idle time keeps this percentage of its weight. */
     private static final int MIN_IDLE_PERCENT = 5;
@@ -67,12 +76,12 @@ public final class DnsService implements AutoCloseable {
     private final Problems notBound = new Problems();
     private final Worker worker = Worker.named("dns-control");
 
-    /** Separate, so that a slow provider holds up no heartbeat. */
+    /** A separate worker for record updates, so that a slow provider does not delay heartbeats. */
     private final Worker updateWorker = Worker.named("dns-update");
 
     // Guarded by this.
     private final LiveBalancers live = new LiveBalancers(startedNanos);
-    /** Until when, by id. */
+    /** When each temporary exclusion expires, keyed by load balancer ID. */
     private final Map<String, Long> leftOut = new HashMap<>();
 
     private List<InetAddress> advertised = List.of();
@@ -88,8 +97,8 @@ public final class DnsService implements AutoCloseable {
     private volatile boolean listening;
 
     /**
-     * @param virtual the virtual IP addresses of this load balancer, whether it holds them or not
-     * @param cluster says who this member is, also while it is in no cluster and the peers have no view
+     * @param virtual the virtual IP addresses of this load balancer, whether or not it currently holds them
+     * @param cluster identifies this member, even while it has not joined a cluster and {@code peers} has no view
      * @param ready whether this load balancer can serve clients
      */
     public DnsService(
@@ -128,7 +137,7 @@ public final class DnsService implements AutoCloseable {
         return new DnsServer(own.address(), virtual, zone, handler);
     }
 
-    /** Where resolvers reach a name server that listens at an address. */
+    /** Returns the addresses at which resolvers can reach a name server bound to {@code listening}. */
     static List<InetAddress> serverAddresses(
             InetAddress listening, List<InetAddress> virtual, List<InetAddress> published, InetAddress inCluster) {
         boolean everywhere = listening.isAnyLocalAddress();
@@ -167,18 +176,22 @@ public final class DnsService implements AutoCloseable {
 
     private synchronized void received(Member from, DnsHeartbeat heartbeat) {
         if (live.receive(from, heartbeat, System.nanoTime())) {
-            // The newcomer gets a heartbeat at the next tick.
+            // The sender was not known before, so send it a heartbeat at the next tick.
             ticks = 0;
         }
     }
 
     /**
-     * Takes a load balancer out of the answers of all name servers in the cluster, within a second. It returns by itself, so that a caller
-     * that dies leaves nothing behind; repeat the call to keep it out. If all live load balancers are left out, they are handed out anyway.
-     * Resolvers may keep the address for the TTL. Does not block.
+     * Temporarily removes a load balancer from the answers of all name servers in the cluster. This takes effect within
+     * a second, although resolvers may cache the address for the TTL. Does not block.
      *
-     * @param id {@link Member#id}; may be this load balancer
-     * @param time at most 10 minutes. Replaces that of an earlier call on this load balancer, so zero takes that call back
+     * <p>The exclusion expires by itself, in case the caller dies. Call this method again to replace the duration, or
+     * pass zero to cancel.
+     *
+     * <p>Exclusions are ignored if they would leave no live load balancer in the answers.
+     *
+     * @param id the {@link Member#id}, which may be this load balancer's own ID
+     * @param time the duration, at most 10 minutes
      */
     public synchronized void leaveOut(String id, Duration time) {
         leftOut.put(
@@ -187,13 +200,16 @@ public final class DnsService implements AutoCloseable {
         ticks = 0;
     }
 
-    /** Takes the records of ACME challenges. All name servers in the cluster answer them within about a second. */
+    /**
+     * Returns the store for ACME challenge records. All name servers in the cluster serve a new record within about a
+     * second.
+     */
     public TxtStore challenges() {
         return challenges;
     }
 
     private void tick() {
-        // Outside the lock, because they ask other parts of the program.
+        // Read these outside the lock, because they call into other components.
         boolean serves = ready.getAsBoolean();
         PeerView view = PeerView.of(cluster.view(), List.of());
         synchronized (this) {
@@ -226,17 +242,21 @@ public final class DnsService implements AutoCloseable {
         return live.canSpare(member.id(), now) ? stopWaitMillis : 0;
     }
 
-    /** Reads files, so it must not hold the lock that {@link #received} needs. */
+    /**
+     * Samples the CPU load. Call this without holding this object's lock, because it reads files and would delay
+     * incoming heartbeats.
+     */
     private void measureLoad() {
         double load = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getCpuLoad();
         if (load >= 0) {
-            // Smoothed over about ten heartbeats. Clients follow only after the TTL, so a quick weight would swing.
+            // Average the idle CPU time, which determines the DNS weight, over about ten heartbeats. Clients react to a
+            // new weight only after the TTL, so a fast-changing weight would make the load oscillate.
             double before = idle;
             idle = before + (1 - load - before) / 10;
         }
     }
 
-    /** @param idle share of the host's processor time, 0 to 1 */
+    /** @param idle the idle fraction of the host's CPU time, from 0 to 1 */
     static int weight(int configured, double idle) {
         return configured * Math.max(MIN_IDLE_PERCENT, (int) Math.round(100 * idle));
     }
@@ -274,7 +294,8 @@ public final class DnsService implements AutoCloseable {
         answers = next;
         boolean settled = live.isSettled(now);
         badAnswers.set(settled ? live.fault().stream().toList() : List.of());
-        // One that fails has passed the duty on, but tries until it succeeds, which ends its problem.
+        // Update the external name server if this load balancer was chosen for that job, or if its last update failed.
+        // After a failure a peer takes over the job, but the problem reported here clears only when a retry succeeds.
         boolean updates = (updater != null && updater.problem().isPresent())
                 || live.updater(view, now)
                         .filter(member -> member.id().equals(view.self().id()))
@@ -282,7 +303,10 @@ public final class DnsService implements AutoCloseable {
         toWrite = updates && settled && live.anyLive() && cluster.joined() ? next.keySet() : Set.of();
     }
 
-    /** Answers at addresses that the host has just got. Blocks briefly. Happens every second anyway. */
+    /**
+     * Starts answering queries on newly added host addresses. Blocks briefly. This also runs automatically every
+     * second.
+     */
     public void addressesChanged() {
         if (server == null || (answers.isEmpty() && System.nanoTime() - startedNanos < LATEST_OPENING_NANOS)) {
             return;
@@ -300,12 +324,12 @@ public final class DnsService implements AutoCloseable {
         }
     }
 
-    /** Whether the name server has opened its port, or there is none. */
+    /** Returns true if the name server has opened its port or no name server is configured. */
     public boolean isOpen() {
         return server == null || listening;
     }
 
-    /** Whether this load balancer has answers for queries, or is not meant to have any. */
+    /** Returns true if the name server is ready to answer queries or no name server is configured. */
     public boolean canAnswer() {
         return server == null || (listening && notBound.get().isEmpty() && !answers.isEmpty());
     }
@@ -320,9 +344,10 @@ public final class DnsService implements AutoCloseable {
     }
 
     /**
-     * Takes this load balancer out of the answers for good.
+     * Permanently removes this load balancer from the DNS answers.
      *
-     * @return how long resolvers may still send clients here, within {@code max-stop-wait}; zero if there is nowhere else to send them
+     * @return how long resolvers may still send clients here, capped at {@code max-stop-wait}; zero if no other load
+     *     balancer is available
      */
     public Duration leave() {
         long millis;
@@ -335,9 +360,10 @@ public final class DnsService implements AutoCloseable {
     }
 
     /**
-     * Sends no more heartbeats and writes no more records. Queries get the last answers until {@link #close}.
+     * Stops sending heartbeats and updating records. Queries are answered from the last known state until {@link
+     * #close}.
      *
-     * @param successor whether a new process will serve at the same addresses, so that they should stay in the answers
+     * @param successor whether a new process will serve on the same addresses, which should then stay in the answers
      */
     public void detach(boolean successor) {
         if (successor) {

@@ -17,22 +17,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Answers queries on TCP connections (RFC 7766), and limits what their clients can hold. Runs on the server's event loop. */
+/**
+ * Answers queries over TCP (RFC 7766) and limits the resources that clients can tie up. Runs on the server's event
+ * loop.
+ */
 final class DnsTcpHandler extends ChannelInitializer<SocketChannel> {
-    /** Above these two limits the oldest connection is closed, so that those who hold connections lock nobody out. */
+    /**
+     * Maximum number of open TCP connections. At the limit, the oldest connection is closed to make room, so that idle
+     * connections cannot lock out new clients.
+     */
     static final int MAX_CONNECTIONS = 256;
 
     static final int MAX_CONNECTIONS_PER_NETWORK = 32;
 
-    /** Time for a client to send its next query completely. */
+    /** Timeout for receiving the next complete query. */
     static final Duration IDLE = Duration.ofSeconds(5);
 
-    /** What is read from a connection before the other sockets get their turn, so that pipelined queries do not starve UDP. */
+    /**
+     * Maximum number of bytes read from a connection before other sockets are served, so that pipelined queries do not
+     * starve UDP.
+     */
     static final int BYTES_PER_TURN = 128;
 
     private final DnsQueryHandler handler;
     private final Duration idle;
-    /** With the network of the client; the oldest one first. */
+    /** The open connections, oldest first, each mapped to its client's network. */
     private final Map<Channel, Long> open = new LinkedHashMap<>();
 
     DnsTcpHandler(DnsQueryHandler handler, Duration idle) {
@@ -56,7 +65,7 @@ final class DnsTcpHandler extends ChannelInitializer<SocketChannel> {
                 .addLast(
                         new LengthFieldBasedFrameDecoder(
                                 Short.BYTES + DnsQueryHandler.MAX_BYTES, 0, Short.BYTES, 0, Short.BYTES),
-                        // Behind the decoder, so that single bytes do not count as progress.
+                        // Placed after the decoder, so that a partial query does not reset the timeout.
                         new ReadTimeoutHandler(idle.toMillis(), TimeUnit.MILLISECONDS),
                         new Connection());
     }
@@ -81,7 +90,7 @@ final class DnsTcpHandler extends ChannelInitializer<SocketChannel> {
     private final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf query) {
-            // Not writable: the client asks and does not read.
+            // Close the connection if the client keeps sending queries without reading the responses.
             byte[] response = context.channel().isWritable() ? handler.tcp(ByteBufUtil.getBytes(query)) : null;
             var unused = response == null
                     ? context.close()

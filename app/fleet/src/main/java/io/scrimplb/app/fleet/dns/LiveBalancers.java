@@ -14,17 +14,20 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides from the heartbeats of all load balancers, including this one, which addresses clients get. No I/O and no clock; times are those of
- * {@link System#nanoTime}. Not thread-safe.
+ * Determines which addresses to publish, based on the heartbeats of all load balancers including the local one.
+ * Performs no I/O and reads no clock; times are {@link System#nanoTime} values. Not thread-safe.
  */
 final class LiveBalancers {
-    /** Three heartbeats. The cluster itself needs up to 4 s to notice a hang, and longer if it is big. */
+    /**
+     * A load balancer is considered dead after three missed heartbeats. The cluster's own failure detection takes up to
+     * 4 s, or longer in a large cluster.
+     */
     static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** After a start or a pause of this process, the others need this long to send a heartbeat. */
+    /** How long to wait for heartbeats after this process starts or resumes from a pause. */
     static final long LISTEN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
-    /** How long a load balancer stays in the answers while a new process takes its place. */
+    /** How long DNS answers keep listing a load balancer while its process is being replaced. */
     static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private record Received(Member from, DnsHeartbeat heartbeat, long nanos) {
@@ -45,9 +48,12 @@ final class LiveBalancers {
         updatedNanos = now;
     }
 
-    /** Also forgets those that have long been silent. Returns whether the sender is new. */
+    /**
+     * Stores a heartbeat and discards senders that have been silent for a long time. Returns whether the sender is new.
+     */
     boolean receive(Member from, DnsHeartbeat heartbeat, long now) {
-        // What a member asked to leave out lasts longer than the member.
+        // Discard members that have stopped sending heartbeats. If such a member has asked to exclude load balancers
+        // from the DNS answers, keep its entry until those exclusions have expired.
         latest.values()
                 .removeIf(each -> now - each.nanos() > REPLACEMENT_NANOS
                         && each.heartbeat().leftOut().keySet().stream().noneMatch(id -> each.leavesOut(id, now)));
@@ -59,7 +65,7 @@ final class LiveBalancers {
         return latest.put(from.id(), new Received(from, heartbeat, now)) == null;
     }
 
-    /** Makes the {@link #answers}. Call it several times a second. */
+    /** Recomputes the {@link #answers}. Call this several times per second. */
     void update(PeerView view, long now) {
         if (now - updatedNanos > LISTEN_NANOS) {
             listeningSince = now;
@@ -79,7 +85,8 @@ final class LiveBalancers {
                         .noneMatch(sender -> sender.leavesOut(each.from().id(), now)))
                 .toList();
         anyLive = !live.isEmpty();
-        // An address that may work is better than none, which resolvers would remember.
+        // If no load balancer is live, keep the old addresses. They may still work, whereas resolvers would cache an
+        // empty answer.
         if (anyLive) {
             Map<InetAddress, Integer> next = new HashMap<>();
             for (Received each : wanted.isEmpty() ? live : wanted) {
@@ -95,17 +102,25 @@ final class LiveBalancers {
         return now - each.nanos() <= SILENCE_NANOS && view.isAlive(each.from().id());
     }
 
-    /** Whether all load balancers have had time to send a heartbeat. Until then the answers do not change. */
+    /**
+     * Returns whether all load balancers have had time to send a heartbeat. Until then, the DNS answers stay unchanged.
+     */
     boolean isSettled(long now) {
         return now - listeningSince >= LISTEN_NANOS;
     }
 
-    /** Addresses with their weights. If no load balancer is live, the last ones; empty if none ever was. */
+    /**
+     * Returns the addresses to publish, with their weights. If no load balancer is live, returns the last known
+     * addresses, if any.
+     */
     Map<InetAddress, Integer> answers() {
         return answers;
     }
 
-    /** The TXT values that any load balancer wants answered, each with its name. They outlast a short silence of the sender. */
+    /**
+     * Returns the TXT values requested by all load balancers, each mapped to its record name. Values are kept if their
+     * sender is briefly silent.
+     */
     Map<String, String> challenges() {
         Map<String, String> all = new HashMap<>();
         latest.values().forEach(each -> all.putAll(each.heartbeat().challenges()));
@@ -116,12 +131,13 @@ final class LiveBalancers {
         return anyLive;
     }
 
-    /** What an operator should know about the answers. */
+    /** Returns a warning for the operator if something is wrong with the answers. */
     Optional<Problem> fault() {
         if (!anyLive) {
             return Optional.of(FleetProblem.DNS_NO_READY_BALANCER.of());
         }
-        // Only private ones are what a private network wants.
+        // Warn only about a mix of private and public addresses. Purely private answers are normal in a private
+        // network.
         return answers.keySet().stream()
                 .filter(address -> PrivateAddresses.isPrivate(address)
                         && answers.keySet().stream()
@@ -132,7 +148,7 @@ final class LiveBalancers {
                 .map(address -> FleetProblem.DNS_PRIVATE_ADDRESS.of(address));
     }
 
-    /** Whether clients would have somewhere else to go without a member. */
+    /** Returns whether any load balancer other than the given member is available to clients. */
     boolean canSpare(String id, long now) {
         return latest.values().stream()
                 .anyMatch(other -> !other.from().id().equals(id)
@@ -140,13 +156,16 @@ final class LiveBalancers {
                         && now - other.nanos() <= SILENCE_NANOS);
     }
 
-    /** Whether a member wants the heartbeats of all others. */
+    /** Returns whether the member needs heartbeats from all other load balancers. */
     boolean watches(String id) {
         Received member = latest.get(id);
         return member != null && member.heartbeat().duty() != DnsHeartbeat.Duty.NONE;
     }
 
-    /** The member that keeps the records at another name server: the oldest one that can. */
+    /**
+     * Returns the member responsible for updating the external name server, which is the oldest live member able to do
+     * so.
+     */
     Optional<Member> updater(PeerView view, long now) {
         return view.all().stream()
                 .filter(member -> {
@@ -158,7 +177,10 @@ final class LiveBalancers {
                 .findFirst();
     }
 
-    /** The longest time that a member asks this load balancer to serve on if it stops now. */
+    /**
+     * Returns how long this load balancer should keep serving if it stops now, which is the maximum time requested by
+     * any member.
+     */
     long stopWaitMillis() {
         return latest.values().stream()
                 .mapToLong(each -> each.heartbeat().stopWaitMillis())

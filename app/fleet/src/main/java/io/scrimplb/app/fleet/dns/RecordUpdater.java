@@ -24,13 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the addresses of the load balancers to another name server: when they change, again after a failure, and once a minute in case
- * somebody else has changed the records. One thread calls {@link #reconcile}; any may call the other methods.
+ * Writes the load balancers' addresses to an external name server. It writes when the addresses change, retries after
+ * failures, and refreshes the records every minute in case they were modified externally. Only one thread may call
+ * {@link #reconcile}; the other methods are thread-safe.
  */
 public final class RecordUpdater {
     private static final Logger log = LoggerFactory.getLogger(RecordUpdater.class);
 
-    /** Between two writes. Providers allow only a few thousand requests an hour. */
+    /** Minimum interval between writes. Providers allow only a few thousand requests per hour. */
     static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -40,11 +41,11 @@ public final class RecordUpdater {
     private final RecordStore store;
     private final long ttlSeconds;
 
-    /** Empty if it is not known what the name server has. */
+    /** The addresses last written, or empty if the name server's state is unknown. */
     private Set<InetAddress> written = Set.of();
 
     private long triedNanos;
-    /** Writes since the last one that succeeded, including that one; 0 before the first. */
+    /** Counts write attempts. It starts at 0, increases with each failure, and is set to 1 by a successful write. */
     private int attempts;
 
     private final Problems problems = new Problems();
@@ -65,21 +66,22 @@ public final class RecordUpdater {
                 : ProviderStore.open(target);
     }
 
-    /** The TTL of the records. Longer than configured if the provider demands it. */
+    /** Returns the TTL of the records, which is raised to the provider's minimum if necessary. */
     public Duration ttl() {
         return Duration.ofSeconds(ttlSeconds);
     }
 
-    /** Why the last write failed. */
+    /** Returns the error from the last write, if it failed. */
     public Optional<Problem> problem() {
         return problems.get().stream().findFirst();
     }
 
     /**
-     * Writes the records if that is due. Blocks meanwhile.
+     * Writes the records if a write is due, and blocks until it finishes.
      *
-     * @param addresses empty to leave the records as they are, for example because another load balancer keeps them
-     * @param nowNanos of {@link System#nanoTime}
+     * @param addresses the addresses to publish; empty to leave the records unchanged, for example because another load
+     *     balancer maintains them
+     * @param nowNanos the current {@link System#nanoTime}
      */
     public void reconcile(Set<InetAddress> addresses, long nowNanos) {
         long waited = nowNanos - triedNanos;
@@ -99,7 +101,8 @@ public final class RecordUpdater {
         try {
             RecordSet ipv4 = records(addresses, true);
             RecordSet ipv6 = records(addresses, false);
-            // The name must have an address at every moment.
+            // Write the A and AAAA records, starting with a type that has addresses. Clearing the other type first
+            // could briefly leave the name with no address at all.
             for (RecordSet set : ipv4.addresses().isEmpty() ? List.of(ipv6, ipv4) : List.of(ipv4, ipv6)) {
                 store.replace(set);
             }

@@ -5,19 +5,22 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits UDP responses by network, because the sender of a query can be forged to flood somebody else. Follows Vixie and Schryver, "DNS
- * Response Rate Limiting", but counts all names together: otherwise random names would get around it. Its memory is fixed. Networks
- * that share a place in the table share their limit, and a secret seed keeps strangers from choosing the place. Not thread-safe.
+ * Limits the rate of UDP responses per client network, because queries with a spoofed source address can be used to
+ * flood a victim. Follows Vixie and Schryver, "DNS Response Rate Limiting", but counts all names together so that
+ * random names cannot bypass the limit.
+ *
+ * <p>The hash table has a fixed size, and colliding networks share a limit. A secret seed prevents attackers from
+ * provoking collisions. Not thread-safe.
  */
 final class ResponseRateLimit {
-    /** 4 bytes each. */
+    /** Number of hash table slots, each of which takes 4 bytes. */
     private static final int PLACES = 1 << 15;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     enum Verdict {
         ANSWER,
-        /** A real client then asks again by TCP. */
+        /** Send a truncated response, which makes a legitimate client retry over TCP. */
         TRUNCATE,
         DROP
     }
@@ -35,7 +38,7 @@ final class ResponseRateLimit {
         this.secondBegan = nowNanos;
     }
 
-    /** The /24 of an IPv4 address or the /56 of an IPv6 address, as a number. */
+    /** Returns the /24 prefix of an IPv4 address or the /56 prefix of an IPv6 address as a number. */
     static long network(InetAddress address) {
         byte[] bytes = address.getAddress();
         long network = bytes.length;

@@ -32,11 +32,11 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * The records of the one zone that the server answers for. Each name {@code _acme-challenge.DOMAIN} outside of it is a small zone of its own,
- * so that any domain can delegate just that name. Not thread-safe.
+ * The records of the zone for which the server is authoritative. Any {@code _acme-challenge.DOMAIN} name outside this
+ * zone is treated as a separate zone, so that a domain can delegate just that name. Not thread-safe.
  */
 final class Zone {
-    /** For the configured name servers, which do not follow the load balancers. */
+    /** TTL for the records of explicitly configured name servers, which do not change as load balancers come and go. */
     private static final long SERVER_TTL_SECONDS = 3_600;
 
     private static final int MAX_STRING_BYTES = 255;
@@ -50,15 +50,20 @@ final class Zone {
     private final List<Record> nameServers = new ArrayList<>();
     /** Addresses of the name servers in the zone. */
     private final Map<Name, List<InetAddress>> hosts = new HashMap<>();
-    /** Names that lead to the load balancers. */
+    /** Names that resolve to the load balancers. */
     private final Set<Name> balanced = new HashSet<>();
-    /** All names with records, and those between them and the apex, which must not get NXDOMAIN (RFC 8020). */
+    /**
+     * All names that have records, plus their ancestors up to the apex. These names must not return NXDOMAIN (RFC
+     * 8020).
+     */
     private final Set<Name> existing = new HashSet<>();
-    /** The names directly above a wildcard. */
+    /** The parent name of each wildcard. */
     private final Set<Name> aboveWildcards = new HashSet<>();
     /**
-     * The records of the configuration, and an empty list for each name above them. Unlike in RFC 4592 they hide no wildcard, or a
-     * record for {@code _acme-challenge.blog} would take the addresses from {@code blog}.
+     * The records from the configuration, by name. Their parent names are included with an empty list.
+     *
+     * <p>Contrary to RFC 4592, a name in this map can still match a wildcard. Otherwise, adding a record for {@code
+     * _acme-challenge.blog} would stop {@code blog} from resolving through {@code *}.
      */
     private final Map<Name, List<Record>> fixed = new HashMap<>();
 
@@ -67,12 +72,12 @@ final class Zone {
     private boolean empty = true;
     private List<Record> challenges = List.of();
 
-    /** @param own addresses of the name server if the configuration names none */
+    /** @param own this name server's addresses, used if no name servers are configured */
     Zone(DnsConfig.Server config, Duration ttl, List<InetAddress> own, RandomGenerator random) {
         this.apex = name(config.zone());
         this.ttlSeconds = ttl.toSeconds();
-        // Resolvers prefer these records to the delegation. The default knows of one server only, so they must not keep
-        // it for long.
+        // Use a short TTL for the NS record if no name servers are configured. The record then lists only this server.
+        // While resolvers cache it, they ignore any other servers listed in the parent zone.
         this.serverTtlSeconds = config.nameServers().isEmpty() ? ttlSeconds : SERVER_TTL_SECONDS;
         this.ipv4 = new AddressPool(config, random);
         this.ipv6 = new AddressPool(config, random);
@@ -96,7 +101,8 @@ final class Zone {
             }
         }
         config.records().forEach(this::addFixed);
-        // The zone cannot be transferred, so nobody reads the serial number or the three times after it.
+        // The serial number and the refresh, retry and expire times are arbitrary. They matter only for zone transfers,
+        // which this server does not support.
         this.soa = new SOARecord(
                 apex,
                 DClass.IN,
@@ -129,7 +135,10 @@ final class Zone {
         fixed.computeIfAbsent(name, unused -> new ArrayList<>()).add(record);
     }
 
-    /** As bytes, like {@link #txt}, because the constructors of dnsjava take a backslash for an escape and refuse long values. */
+    /**
+     * Builds a CAA record. It is assembled from raw bytes, because dnsjava's constructor treats backslashes as escapes
+     * and rejects long values.
+     */
     private Record caa(Name name, int flags, String tag, String value) {
         DNSOutput data = new DNSOutput();
         data.writeU8(flags);
@@ -160,7 +169,7 @@ final class Zone {
         empty = addresses.isEmpty();
     }
 
-    /** Sets the TXT values of ACME challenges, each with its name. */
+    /** Sets the ACME challenge records, given as a map from TXT value to record name. */
     void useChallenges(Map<String, String> names) {
         challenges = names.entrySet().stream()
                 .map(each -> txt(name(each.getValue()), each.getKey()))
@@ -173,7 +182,7 @@ final class Zone {
 
     /** Adds the records and the response code for a name in the zone. */
     void answer(Name name, int asked, Message response) {
-        // One small set instead of all records (RFC 8482, 4.1).
+        // Answer ANY queries with a single small record set (RFC 8482, 4.1).
         int type = asked == Type.ANY ? Type.A : asked;
         Name top = name.subdomain(apex) ? apex : name;
         boolean wildcard = top.equals(apex) && !existing.contains(name) && matchesWildcard(name);
@@ -192,7 +201,8 @@ final class Zone {
         } else if (type == Type.A || type == Type.AAAA) {
             if (wildcard || balanced.contains(name)) {
                 if (empty) {
-                    // Resolvers then ask another server. They would remember an empty answer.
+                    // No load balancer address is known, so answer SERVFAIL. Resolvers then try another name server,
+                    // whereas they would cache an empty answer.
                     response.getHeader().setRcode(Rcode.SERVFAIL);
                     return;
                 }
@@ -220,7 +230,10 @@ final class Zone {
                 || challenges.stream().anyMatch(record -> record.getName().subdomain(name));
     }
 
-    /** Only a wildcard directly below the nearest name that exists applies (RFC 4592, 3.3.1). */
+    /**
+     * Returns whether a wildcard matches the name. Only a wildcard directly below the closest existing ancestor applies
+     * (RFC 4592, 3.3.1).
+     */
     private boolean matchesWildcard(Name name) {
         if (aboveWildcards.isEmpty()) {
             return false;

@@ -1,9 +1,12 @@
 /**
- * Gives clients the addresses of the load balancers that work. {@link io.scrimplb.app.fleet.dns.DnsService} is the entry.
+ * Publishes the addresses of healthy load balancers in DNS. The entry point is {@link
+ * io.scrimplb.app.fleet.dns.DnsService}.
  *
- * <p>Load balancers report their state in a {@link io.scrimplb.app.fleet.dns.DnsHeartbeat}, and
- * {@link io.scrimplb.app.fleet.dns.LiveBalancers} decides whom to hand out. {@link io.scrimplb.app.fleet.dns.DnsServer} has the sockets,
- * {@link io.scrimplb.app.fleet.dns.DnsQueryHandler} the protocol, and {@link io.scrimplb.app.fleet.dns.Zone} the records. dnsjava does the wire format.
+ * <p>Load balancers report their state in a {@link io.scrimplb.app.fleet.dns.DnsHeartbeat}, and {@link
+ * io.scrimplb.app.fleet.dns.LiveBalancers} decides which addresses to publish. {@link
+ * io.scrimplb.app.fleet.dns.DnsServer} manages the sockets, {@link io.scrimplb.app.fleet.dns.DnsQueryHandler}
+ * implements the protocol, and {@link io.scrimplb.app.fleet.dns.Zone} holds the records. dnsjava handles the wire
+ * format.
  */
 @NullMarked
 package io.scrimplb.app.fleet.dns;

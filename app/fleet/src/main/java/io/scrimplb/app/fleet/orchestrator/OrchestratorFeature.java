@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link Orchestrator} if it is configured, and the {@link OrchestratorAgent} from the first request of an orchestrator on. Until
- * then no class of them is loaded. Thread-safe.
+ * Starts the {@link Orchestrator} if it is configured, and starts the {@link OrchestratorAgent} when the first request
+ * from an orchestrator arrives. Their classes are not loaded before then. Thread-safe.
  */
 public final class OrchestratorFeature implements Feature {
     private static final Logger log = LoggerFactory.getLogger(OrchestratorFeature.class);
@@ -103,7 +103,7 @@ public final class OrchestratorFeature implements Feature {
         orchestrator.start();
     }
 
-    /** A load balancer that moves to another address is a new member. Its orchestrator begins anew, as after a restart. */
+    /** Restarts the orchestrator if this load balancer has a new member ID, which happens when its address changes. */
     private synchronized void viewChanged(PeerView view) {
         if (started && orchestrator != null && !view.self().id().equals(self)) {
             orchestrator.close();

@@ -1,6 +1,6 @@
 /**
- * Adds and removes machines. {@link io.scrimplb.app.fleet.orchestrator.OrchestratorFeature} loads the packages below when
- * they are needed.
+ * Adds and removes machines automatically. {@link io.scrimplb.app.fleet.orchestrator.OrchestratorFeature} loads the
+ * subpackages on demand.
  */
 @NullMarked
 package io.scrimplb.app.fleet.orchestrator;

@@ -21,14 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and writes the table {@code scrimp.changes}. People write documents past every check of a load balancer, so each row is
- * checked here. After an exception, the connection may be in a transaction and has to be closed. Thread-safe.
+ * Reads and writes the {@code scrimp.changes} table. Each row is validated here, because users can write documents
+ * directly to the database and bypass the load balancers' checks. After an exception, the connection may be in a
+ * transaction and must be closed. Thread-safe.
  */
 final class ChangeLog {
-    /** The version of the schema that has all that is used here. */
+    /** The minimum schema version that this class requires. */
     static final int SCHEMA_VERSION = 1;
 
-    /** Rows in memory at a time. */
+    /** Number of rows fetched into memory at a time. */
     private static final int FETCH_ROWS = 200;
 
     private static final int MAX_REASON_CHARS = 300;
@@ -37,32 +38,33 @@ final class ChangeLog {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeLog.class);
 
     /**
-     * One row.
+     * A row of the change log.
      *
-     * @param revision with the content as it was written, which may not be valid
+     * @param revision the revision with its content as written, which may be invalid
      */
     record Change(long serial, Revision revision) {}
 
     private final ConfigurationRules rules;
 
-    /** @param rules asked about each document by itself */
+    /** @param rules used to validate each document in isolation */
     ChangeLog(ConfigurationRules rules) {
         this.rules = rules;
     }
 
     /**
-     * Reads what has changed since a mirror. Reads everything if the log no longer has the mirror's last change.
+     * Returns the document snapshot {@code known}, updated with all later changes in the database. If the change log no
+     * longer contains the last change in {@code known}, all documents are read again.
      *
-     * @return the same mirror if nothing has changed
+     * @return {@code known} itself if nothing has changed
      */
     Mirror read(Connection connection, Mirror known) throws SQLException {
-        // Most reads find nothing new, and that needs no transaction.
+        // Check for new changes before starting a transaction, because usually there are none.
         if (position(connection, Long.MAX_VALUE).equals(known.position())) {
             return known;
         }
         connection.setAutoCommit(false);
         try (Statement statement = connection.createStatement()) {
-            // All queries see the same moment, so a transaction of a writer arrives as a whole.
+            // Run all queries on one snapshot, so that each writer's transaction is seen atomically.
             statement.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY");
         }
         Mirror.Position end = position(connection, Long.MAX_VALUE);
@@ -88,7 +90,7 @@ final class ChangeLog {
         return read(connection, known);
     }
 
-    /** The last change up to a serial. */
+    /** Returns the position of the last change whose serial is at most {@code upTo}. */
     static Mirror.Position position(Connection connection, long upTo) throws SQLException {
         try (PreparedStatement query = prepare(
                         connection,
@@ -147,7 +149,7 @@ final class ChangeLog {
         }
     }
 
-    /** Why a revision must not count, one line each. */
+    /** Validates a revision and returns one line for each error. */
     List<String> problems(Revision revision) {
         if (revision.content().isEmpty()) {
             return List.of();
@@ -162,7 +164,10 @@ final class ChangeLog {
         }
     }
 
-    /** The revision with its content as load balancers write it; empty if they cannot read it. */
+    /**
+     * Returns the revision with its content in the compact form that load balancers write, or empty if the content
+     * cannot be parsed.
+     */
     static Optional<Revision> compact(Revision revision) {
         try {
             return Optional.of(new Revision(
@@ -179,7 +184,7 @@ final class ChangeLog {
         }
     }
 
-    /** The latest revisions of a document as they were written, the newest first. */
+    /** Returns the latest revisions of a document exactly as they were written, newest first. */
     static List<Revision> history(Connection connection, DocumentKey key, int limit) throws SQLException {
         List<Revision> revisions = new ArrayList<>();
         try (PreparedStatement query = prepare(connection, OF_DOCUMENT + " LIMIT ?", key.kind(), key.name(), limit);
@@ -194,15 +199,16 @@ final class ChangeLog {
     /**
      * Commits an edit.
      *
-     * @param content of the edit, without white space
-     * @param seen a serial; nothing is written if the document was changed after it
+     * @param content the new content, without whitespace
+     * @param seen the last serial that the caller has seen; nothing is written if the document has changed since
      * @param lockWait how long to wait for other writers
-     * @return the latest change of the document; empty if it was changed after {@code seen}
+     * @return the document's latest change, or empty if the document was changed after {@code seen}
      */
     static Optional<Change> save(
             Connection connection, Edit edit, Optional<String> content, long seen, Duration lockWait)
             throws SQLException {
-        // One round trip and one transaction: a load balancer that hangs must not keep the lock of all writers.
+        // Send the whole transaction in one round trip. It takes a global write lock, and a load balancer that hung
+        // between two round trips would block all other writers.
         try (PreparedStatement call = prepare(
                 connection,
                 "SELECT set_config('lock_timeout', ?, true); SELECT * FROM scrimp.save(?, ?, nullif(?, ''), ?, ?, ?)",

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out a {@link PollSchedule} with two workers. One waits for notifications on a connection of its own, and the other one reads
- * and probes. Thread-safe.
+ * Executes a {@link PollSchedule} using two workers. One worker waits for notifications on a dedicated connection,
+ * while the other reads the change log and sends probes. Thread-safe.
  */
 final class ChangeLogFollower {
     private static final String CHANGES = "scrimp_changes";
@@ -37,7 +37,10 @@ final class ChangeLogFollower {
     private final Database database;
     private final ReconnectingConnection connection;
     private final Reader reader;
-    /** Each process has a channel of its own, so that probes wake nobody else. */
+    /**
+     * The channel on which this process sends itself test notifications to verify that notifications arrive. Its name
+     * is unique, so that the tests do not wake other processes.
+     */
     private final String probes = "scrimp_probe_" + UUID.randomUUID().toString().replace("-", "");
 
     private final Worker poller = Worker.named("database");
@@ -47,7 +50,10 @@ final class ChangeLogFollower {
     private final PollSchedule schedule;
     private Worker.Scheduled next = Worker.Scheduled.NONE;
 
-    /** Connections since the last notification, including the one that had it. Only for the listener. */
+    /**
+     * Number of connection attempts since the last notification. The connection that received that notification counts
+     * as the first attempt. Accessed only on the listener thread.
+     */
     private int attempts = 1;
 
     private volatile @Nullable Connection listening;
@@ -73,17 +79,17 @@ final class ChangeLogFollower {
         listener.every(Duration.ZERO, () -> RECONNECT.after(attempts), this::listen);
     }
 
-    /** Reads the change log soon. Returns at once. */
+    /** Schedules an immediate read of the change log. Does not block. */
     void readSoon() {
         update(schedule::changed);
     }
 
-    /** Reads the change log again after a pause, because a read has failed. Returns at once. */
+    /** Schedules a delayed retry after a failed read. Does not block. */
     void readFailed() {
         update(schedule::readFailed);
     }
 
-    /** Whether notifications are known not to arrive. */
+    /** Returns whether notification delivery is known to be broken. */
     synchronized boolean isPushBroken() {
         return schedule.isBroken();
     }
@@ -132,7 +138,7 @@ final class ChangeLogFollower {
         }
     }
 
-    /** Blocks until the connection is lost. */
+    /** Listens for notifications, blocking until the connection is lost. */
     private void listen() {
         try {
             Connection opened = connect();
@@ -142,7 +148,8 @@ final class ChangeLogFollower {
             }
             update(schedule::listening);
             while (!closed) {
-                // Never notices a connection that is half dead. The probe does, and then aborts it.
+                // Wait for notifications without a timeout. The polling thread detects a dead connection by sending
+                // test notifications, and ends this wait by aborting the connection.
                 for (PGNotification notification :
                         opened.unwrap(PGConnection.class).getNotifications(0)) {
                     attempts = 0;
@@ -162,13 +169,14 @@ final class ChangeLogFollower {
         try {
             return database.open("listen");
         } catch (SQLException e) {
-            // Only a read shows whether the whole database is gone, and the next regular one may be far away.
+            // Trigger an early read of the database, so that an outage is detected now rather than at the next
+            // scheduled poll.
             readSoon();
             throw e;
         }
     }
 
-    /** Ends both threads soon. Returns at once. */
+    /** Stops both threads without waiting for them. */
     synchronized void close() {
         closed = true;
         poller.close();

@@ -21,15 +21,18 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** The documents of the database as this load balancer knows them: keeps the mirror up to date, and saves edits. Thread-safe. */
+/** Keeps this load balancer's mirror of the database documents up to date, and saves edits. Thread-safe. */
 final class DatabaseDocuments implements PeerExchange.Store {
-    /** Revisions of a document that the API shows: the current one and 100 more, as with the embedded store. */
+    /**
+     * Number of revisions per document that the API shows. As with the embedded store, this is the current revision
+     * plus 100.
+     */
     static final int MAX_HISTORY = 101;
 
-    /** Problems that the refusal of an edit names. */
+    /** Maximum number of errors listed when an edit is rejected. */
     private static final int MAX_PROBLEMS = 20;
 
-    /** How often an edit is checked again because its document was changed in the meantime. */
+    /** Maximum number of attempts to save an edit whose document is being changed concurrently. */
     private static final int MAX_TRIES = 5;
 
     private final ChangeLog log;
@@ -44,7 +47,10 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private volatile Optional<String> failure = Optional.of("it has not responded yet");
     private volatile long lastRead = Long.MIN_VALUE;
 
-    /** Where the documents last did not fit into the memory. Reading them takes seconds, so only a change is a reason to try again. */
+    /**
+     * Remembers that reading the documents ran out of memory. Maps the change log position of that attempt to its error
+     * message. Each attempt takes seconds, so the read is not retried until the position changes.
+     */
     private volatile Map<Mirror.Position, String> unfit = Map.of();
 
     /**
@@ -58,11 +64,15 @@ final class DatabaseDocuments implements PeerExchange.Store {
 
         this.connection = new ReconnectingConnection(database, "store");
         this.follower = new ChangeLogFollower(config, database, connection, this::read);
-        // The server gives up first, so it is known that nothing was written.
+        // Make the database's lock timeout shorter than the socket timeout. After a lock timeout, it is certain that
+        // nothing was written; after a socket timeout, the outcome is unknown.
         this.lockWait = database.timeout().multipliedBy(3).dividedBy(5);
     }
 
-    /** Starts to follow the database from a saved mirror, and waits until the first read has succeeded or failed. */
+    /**
+     * Installs a saved copy of the documents and starts watching the database for changes. Waits until the first read
+     * has succeeded or failed.
+     */
     void start(Mirror saved, Duration limit) {
         mirror.set(saved);
         follower.start();
@@ -78,12 +88,12 @@ final class DatabaseDocuments implements PeerExchange.Store {
         return Objects.requireNonNull(mirror.get());
     }
 
-    /** Why the last read has failed; empty if it has not. */
+    /** Returns the error from the last read, or empty if it succeeded. */
     Optional<String> failure() {
         return failure;
     }
 
-    /** Why the documents of the last read do not fit into the memory; empty if they do. */
+    /** Returns an error message if the documents from the last read do not fit in memory. */
     Optional<String> tooLarge() {
         return unfit.values().stream().findAny();
     }
@@ -102,7 +112,10 @@ final class DatabaseDocuments implements PeerExchange.Store {
         follower.readSoon();
     }
 
-    /** The next read confirms or replaces it. */
+    /**
+     * Uses a snapshot of the documents received from another load balancer, until the next database read confirms or
+     * replaces it.
+     */
     @Override
     public boolean adopt(Mirror other, Mirror.Position lost) {
         Mirror now = mirror.updateAndGet(
@@ -123,7 +136,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
             follower.readFailed();
             throw e;
         } catch (RuntimeException | Error e) {
-            // Or the status would go on saying "push".
+            // Record unexpected errors too. Otherwise, the status would still say that changes are arriving from the
+            // database.
             failure = Optional.of("reading it failed with " + e.getClass().getSimpleName() + "; see the log");
             follower.readFailed();
             throw e;
@@ -132,7 +146,10 @@ final class DatabaseDocuments implements PeerExchange.Store {
         }
     }
 
-    /** One thread at a time, because there is one connection. */
+    /**
+     * Updates the in-memory copy of the documents from the database. Calls never overlap, because each needs the single
+     * database connection.
+     */
     private Mirror read(Connection open) throws SQLException {
         long began = ChangeLogFollower.millis();
         Mirror known = mirror();
@@ -140,12 +157,14 @@ final class DatabaseDocuments implements PeerExchange.Store {
         if (stillUnfit != null) {
             throw new SQLException(stillUnfit);
         }
-        // An older version of this program may have refused what this one understands.
+        // On the first read after startup, reload all documents if the saved copy lists any as rejected. Scrimp may
+        // have been upgraded to a release that accepts them.
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
         Mirror read = failure.isPresent() ? log.readFirst(open, base) : log.read(open, base);
         if (known.isUnknownTo(read)) {
-            // More likely a wrong URL or a lost database than the wish to serve nothing.
+            // The database contains none of the documents that this load balancer knows. Treat that as an error,
+            // because a wrong URL or a lost database is more likely than a deliberate removal of everything.
             throw new SQLException("it has none of the documents that this load balancer knows; restore it, or stop all"
                     + " load balancers and delete " + copy);
         }
@@ -154,7 +173,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
         if (tooLarge.isPresent()) {
             throw new SQLException(tooLarge.get());
         }
-        // If another load balancer was faster, the read that it causes goes on from there.
+        // Discard the result if the documents were replaced with a peer's copy during this read. In that case, another
+        // database read is already scheduled.
         if (mirror.compareAndSet(known, read)) {
             lastRead = began;
         }
@@ -165,7 +185,10 @@ final class DatabaseDocuments implements PeerExchange.Store {
         return read;
     }
 
-    /** Checks and commits an edit. Returns the latest change of its document, which is an old one if the edit changes nothing. */
+    /**
+     * Validates and commits an edit, and returns the resulting change. If the edit has no effect, returns the
+     * document's most recent change instead.
+     */
     ChangeLog.Change save(Edit edit) throws StoreException {
         for (int tries = 0; tries < MAX_TRIES; tries++) {
             Mirror seen;
@@ -235,7 +258,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
                         + Database.reason(cause) + "); retry later, or on another load balancer");
     }
 
-    /** The newest first. Only the revision in force if the database cannot be used. */
+    /**
+     * Returns a document's revisions, newest first. Returns only the active revision if the database is unavailable.
+     */
     List<Revision> history(DocumentKey key) {
         if (failure.isEmpty()) {
             try {
@@ -243,7 +268,7 @@ final class DatabaseDocuments implements PeerExchange.Store {
                         .flatMap(revision -> ChangeLog.compact(revision).stream())
                         .toList();
             } catch (SQLException e) {
-                // The read reports it.
+                // Trigger a read, which will report the failure.
                 follower.readSoon();
             }
         }

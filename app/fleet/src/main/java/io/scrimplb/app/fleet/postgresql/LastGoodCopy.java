@@ -18,16 +18,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file from which a load balancer starts without the database: one line with the position, then one for each document. For one
- * thread at a time, except {@link #problem}.
+ * An on-disk copy of the documents, which lets a load balancer start without the database. The file has a header line
+ * with the log position, followed by one line per document. Not thread-safe, except for {@link #problem}.
  *
- * <p>If there are many documents, the few latest changes go to a second file of the same form. It names the first one as its base.
+ * <p>If there are many documents, recent changes are written to a separate changes file of the same format, which
+ * refers to the main file as its base.
  */
 final class LastGoodCopy {
     private static final String FILE = "documents.jsonl";
     private static final String CHANGES = "changes.jsonl";
 
-    /** Documents in the second file. With more, or more than a tenth of all, the first file is replaced. */
+    /**
+     * Maximum number of documents in the changes file. The main file is rewritten when the changes reach this number or
+     * a tenth of all documents.
+     */
     private static final int MAX_CHANGES = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(LastGoodCopy.class);
@@ -35,7 +39,7 @@ final class LastGoodCopy {
     /**
      * The first line of a file.
      *
-     * @param base only in the second file; identifies the content of the first
+     * @param base identifies the contents of the main file; present only in the changes file
      */
     private record Head(@JsonUnwrapped Mirror.Position position, long digest, Optional<String> base) {
         Head(Mirror mirror, Optional<String> base) {
@@ -46,7 +50,7 @@ final class LastGoodCopy {
     private final StateDirectory directory;
     private Optional<Mirror> written = Optional.empty();
 
-    /** What the first file has. */
+    /** The contents of the main file. */
     private Mirror base = Mirror.EMPTY;
 
     private volatile Optional<Problem> problem = Optional.empty();
@@ -60,7 +64,10 @@ final class LastGoodCopy {
         return directory.path().resolve(FILE);
     }
 
-    /** Empty if there is none, or if it is damaged: a part of the documents could open what another part closes. */
+    /**
+     * Reads the on-disk copy of the configuration. Returns empty if it is missing or any part is damaged. Using only
+     * the intact part would be unsafe, because a lost document might contain access restrictions.
+     */
     Optional<Mirror> read() {
         try {
             Mirror whole = read(file(), Mirror.EMPTY);
@@ -77,7 +84,10 @@ final class LastGoodCopy {
         return written;
     }
 
-    /** Returns the mirror itself if the file has another base. A crash can leave such a file. */
+    /**
+     * Returns {@code onto} updated with the documents in a file. A changes file is ignored if it was written for a
+     * different version of the main file, which can happen after a crash.
+     */
     private static Mirror read(Path file, Mirror onto) throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(file)) {
             Head head = MirrorJson.BINDING.fromText(Objects.requireNonNullElse(lines.readLine(), "?"), Head.class);
@@ -116,7 +126,8 @@ final class LastGoodCopy {
             if (few && Files.exists(file())) {
                 directory.write(CHANGES, text(new Head(mirror, Optional.of(name(base))), changed.added()));
             } else {
-                // After a failure it is not known which one is on the disk.
+                // Clear the baseline for incremental saves before rewriting the whole file. If the write fails, the
+                // file's contents are unknown, so the next save must be a full one too.
                 base = Mirror.EMPTY;
                 directory.write(FILE, text(new Head(mirror, Optional.empty()), mirror.entries()));
                 directory.delete(CHANGES);

@@ -12,34 +12,38 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What the change log says about every document, up to one change. Immutable. */
+/** An immutable snapshot of all documents at a given position in the change log. */
 final class Mirror {
-    /** Deleted documents that are remembered, the latest ones, so that they can be brought back. */
+    /** Number of recently deleted documents that are kept so that they can be restored. */
     static final int MAX_DELETED = 1_000;
 
-    /** Twice what the database takes. Stops a load balancer or an owner of the tables that does not keep to that. */
+    /**
+     * Maximum number of documents, which is twice the database's own limit. It guards against a load balancer or table
+     * owner that bypasses that limit.
+     */
     static final int MAX_ENTRIES = 40_000;
 
-    /** Like {@link #MAX_ENTRIES}, for the content of all documents. */
+    /** Maximum total size of all documents. Serves the same purpose as {@link #MAX_ENTRIES}. */
     static final long MAX_CHARS = 16_000_000;
 
     static final Mirror EMPTY = new Mirror(Position.START, new Builder());
 
     /**
-     * A place in the change log.
+     * A position in the change log.
      *
-     * @param revision id of the change there. After a failover that lost changes, another change may have the same serial
+     * @param revision the ID of the change at this position. The serial number alone is not enough: if a database
+     *     failover loses changes, their numbers can be reused
      */
     record Position(long serial, String revision) {
         static final Position START = new Position(0, "");
     }
 
     /**
-     * One document.
+     * The state of one document.
      *
-     * @param serial of its latest change
-     * @param inForce its latest valid revision; empty if it never had one
-     * @param refusal why its latest change has no effect, for people; empty if it has
+     * @param serial the serial of its latest change
+     * @param inForce its latest valid revision, or empty if it has never been valid
+     * @param refusal a message explaining why its latest change was rejected, or empty if it was accepted
      */
     record Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal) {
         boolean deleted() {
@@ -82,7 +86,7 @@ final class Mirror {
         return configuration;
     }
 
-    /** Equal if two mirrors have the same documents. Finds accidents, not attacks. */
+    /** Returns a checksum of the documents. It detects accidental differences but is not cryptographically secure. */
     long digest() {
         return built.digest;
     }
@@ -95,12 +99,14 @@ final class Mirror {
         return Optional.ofNullable(entries.get(key));
     }
 
-    /** Whether this has documents, and the other one knows none of them, not even as deleted. */
+    /**
+     * Returns true if this mirror has documents and {@code other} contains none of them, not even as deleted entries.
+     */
     boolean isUnknownTo(Mirror other) {
         return !entries.isEmpty() && entries.keySet().stream().noneMatch(other.entries::containsKey);
     }
 
-    /** Why this load balancer cannot serve these documents; empty if it can. */
+    /** Returns an error message if there are too many documents for this load balancer to serve. */
     Optional<String> tooLarge() {
         return entries.size() <= StaticBackendLimit.MAX
                 ? Optional.empty()
@@ -109,12 +115,12 @@ final class Mirror {
                         .count());
     }
 
-    /** Why changes have no effect, one line for each document. */
+    /** Returns one message for each document whose latest change was rejected. */
     List<String> refusals() {
         return List.copyOf(built.refusals.values());
     }
 
-    /** Starts a later mirror. */
+    /** Returns a builder initialized with the contents of this mirror. */
     Builder next() {
         Builder next = new Builder();
         next.entries.putAll(entries);
@@ -126,7 +132,7 @@ final class Mirror {
         return next;
     }
 
-    /** Collects newer entries. Not thread-safe, and for one {@link #build}. */
+    /** Builds a mirror by adding newer entries. Not thread-safe, and {@link #build} may be called only once. */
     static final class Builder {
         private final SortedMap<DocumentKey, Entry> entries = new TreeMap<>();
         private final SortedMap<DocumentKey, Document> documents = new TreeMap<>();
@@ -172,7 +178,7 @@ final class Mirror {
             return new Mirror(position, this);
         }
 
-        /** Empty unless the mirror has the expected digest. */
+        /** Builds the mirror, or returns empty if it does not have the expected digest. */
         Optional<Mirror> build(Position position, long digest) {
             return Optional.of(build(position)).filter(mirror -> mirror.digest() == digest);
         }

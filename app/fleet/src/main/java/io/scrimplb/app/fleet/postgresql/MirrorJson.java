@@ -9,7 +9,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** The JSON form of the entries of a {@link Mirror}, for the copy on disk and for other load balancers. Thread-safe. */
+/**
+ * Converts {@link Mirror} entries to and from JSON. The JSON is saved to disk and sent to other load balancers.
+ * Thread-safe.
+ */
 final class MirrorJson {
     static final JsonBinding BINDING = JsonBinding.STANDARD
             .with(Instant.class, Long.class, Instant::toEpochMilli, Instant::ofEpochMilli)

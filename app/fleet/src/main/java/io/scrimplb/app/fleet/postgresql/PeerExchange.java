@@ -20,63 +20,74 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster as the second way for changes. Load balancers send each other their positions. One that is behind reads the
- * database. If that does not help soon, it asks the other one for the documents, page by page. One that cannot use the database
- * is notified if the database has lost its latest change, and then asks for everything.
+ * Fetches configuration changes from other load balancers when they do not arrive from the database.
  *
- * <p>The positions are {@link MemberReports}. The documents are not merged like the entries of a replicated table, because a mirror is adopted
- * as a whole and goes back to an older state after a failover. Times are {@link Worker#millis}. Only for the worker.
+ * <p>Load balancers send each other their positions in the change log, as {@link MemberReports}. One that is behind
+ * first tries the database. If that does not help, it fetches the documents from a peer, page by page.
+ *
+ * <p>A database failover can lose recent changes. A load balancer without database access cannot notice this, so a peer
+ * tells it, and it fetches all documents again. The fetched documents replace the local ones; merging would keep the
+ * lost changes alive.
+ *
+ * <p>Times are {@link Worker#millis}. Must be used only on the worker thread.
  */
 final class PeerExchange {
-    /** How long the database has before another load balancer is asked. */
+    /** How long to wait for a database read before fetching changes from a peer. */
     static final long GRACE_MILLIS = 300;
 
-    /** Between repetitions of the own position, because messages may be lost. */
+    /** Interval for resending the local position, because messages may be lost. */
     static final long REPEAT_MILLIS = 5_000;
 
-    /** How long to wait for a page. */
+    /** How long to wait for another load balancer to send one page of documents. */
     static final long PAGE_MILLIS = 2_000;
 
-    /** Characters of the entries in one message, which may have 65,536. The largest entry fits alone. */
+    /**
+     * Maximum number of characters of entries per message, below the message limit of 65,536. Any single entry fits.
+     */
     static final int PAGE_CHARS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerExchange.class);
 
-    /** The latest change that is in force at a load balancer, and whether it can use the database. */
+    /** A load balancer's report of the latest change that it has applied, and of whether it has database access. */
     record Progress(Mirror.Position position, boolean connected) {}
 
     /** Requests the documents that have changed after a serial. */
     record PageRequest(long after) {}
 
-    /** The position and the digest describe the sender's whole mirror. */
+    /**
+     * One page of documents sent to another load balancer. {@code position} and {@code digest} describe the sender's
+     * complete set of documents, not only this page.
+     */
     record Page(Mirror.Position position, long digest, List<Mirror.Entry> entries, boolean more) {}
 
     static final Question<PageRequest, Page> PAGE =
             new Question<>("mirror-documents", Codec.of(PageRequest.class), Codec.of(MirrorJson.BINDING, Page.class));
 
-    /** The store for which this works. No method blocks. */
+    /** The store that this exchange keeps up to date. Its methods must not block. */
     interface Store {
         Mirror mirror();
 
         /**
-         * Uses what another load balancer has, if that is still newer, or this one is still at the lost position.
+         * Replaces the local documents with a peer's snapshot if the snapshot is newer. An older snapshot is accepted
+         * too if the latest local change is one that the database has lost, for example in a failover.
          *
-         * @return whether it does
+         * @param lost the change log position of the lost change
+         * @return whether the documents were replaced
          */
         boolean adopt(Mirror other, Mirror.Position lost);
 
-        /** Reads the database soon. */
+        /** Schedules an immediate database read. */
         void readSoon();
 
-        /** When the last read of the database that succeeded has begun. */
+        /** Returns the start time of the last successful database read. */
         long lastRead();
     }
 
     /**
-     * What another load balancer said last.
+     * The latest state reported by another load balancer.
      *
-     * @param connected whether it can use the database
-     * @param aheadSince since when it is known to have more than this one
+     * @param connected whether the peer can use the database
+     * @param aheadSince when the peer was first seen to be ahead of this load balancer
      */
     private record Peer(Mirror.Position position, boolean connected, long receivedAt, long aheadSince) {
         long serial() {
@@ -84,12 +95,15 @@ final class PeerExchange {
         }
     }
 
-    /** Documents on their way here. They count only when all have come. */
+    /** An incoming transfer of documents, which takes effect only after all pages have arrived. */
     private static final class Transfer {
         private final String from;
         private final boolean whole;
         private final Mirror.Builder entries;
-        /** The own position, if the database no longer has it; else the start. */
+        /**
+         * Normally {@code START}. If the database has lost our latest change, for example in a failover, this is the
+         * position of that change, which the transfer will undo.
+         */
         private final Mirror.Position lost;
 
         private long after;
@@ -109,17 +123,21 @@ final class PeerExchange {
     private final Runnable onChange;
     private final MemberReports<Progress> positions;
 
-    /** Tells a load balancer that the database no longer has its latest change. */
+    /** Tells a load balancer that the latest change it has applied no longer exists in the database. */
     private final Topic<Mirror.Position> losses;
 
     private final Map<String, Peer> peers = new HashMap<>();
-    /** Those without the database whose position is not the own one, until the database has been read. */
+    /**
+     * The IDs of peers that have no database access and report a change that this load balancer lacks. The next
+     * database read shows whether we were just behind, or the database has lost that change. The peer is then removed
+     * from this set.
+     */
     private final Set<String> unverified = new HashSet<>();
 
     private boolean transferring;
     private boolean sentConnected;
 
-    /** @param onChange runs after a position or a page has arrived */
+    /** @param onChange runs after a peer has sent its change log position or a page of documents */
     PeerExchange(Store store, Peers cluster, Worker worker, Runnable onChange) {
         this.store = store;
         this.cluster = cluster;
@@ -136,22 +154,22 @@ final class PeerExchange {
         positions.open();
     }
 
-    /** The serial that each other load balancer has in force, by id. Without those that have said nothing. */
+    /** Returns the serial that each peer has applied, keyed by member ID. Peers that have not reported are omitted. */
     Map<String, Long> serials() {
         Map<String, Long> serials = new HashMap<>();
         peers.forEach((id, peer) -> serials.put(id, peer.serial()));
         return serials;
     }
 
-    /** Whether another load balancer can use the database. */
+    /** Returns whether any peer can use the database. */
     boolean anyConnected() {
         return peers.values().stream().anyMatch(Peer::connected);
     }
 
     /**
-     * To be called after every change, and some times a second.
+     * Sends position updates and advances transfers. Call this after every change and several times per second.
      *
-     * @param inForce the latest change that is in force here
+     * @param inForce the latest change applied locally
      * @param connected whether this load balancer can use the database
      */
     void tick(Mirror.Position inForce, boolean connected) {
@@ -165,10 +183,13 @@ final class PeerExchange {
     }
 
     /**
-     * Notifies another load balancer if a read that began after its message did not find its change. It has no other way to learn that,
-     * and would take nothing until the serials have passed its own.
+     * Tells a peer if its latest change no longer exists in the database, as can happen after a failover.
      *
-     * @return false while there was no such read
+     * <p>A peer without database access cannot detect this itself. It would believe that it is ahead, and ignore new
+     * changes with lower serial numbers.
+     *
+     * @return false if the check must be repeated later, because no database read has started since the peer reported
+     *     the change
      */
     private boolean settle(String id) {
         Peer peer = peers.get(id);
@@ -189,7 +210,12 @@ final class PeerExchange {
         return other.serial() >= own.serial() && !other.equals(own);
     }
 
-    /** One that is ahead. Not if the database was read after it said so: then it has changes that the database lost. */
+    /**
+     * Selects a peer from which to fetch newer changes.
+     *
+     * <p>A peer is skipped if it is still ahead although we have read the database since its report. Its extra changes
+     * are then no longer in the database, for example after a failover, and must not be copied.
+     */
     private Optional<String> source(long now) {
         return peers.entrySet().stream()
                 .filter(peer -> peer.getValue().serial() > store.mirror().serial()
@@ -206,7 +232,8 @@ final class PeerExchange {
                 PAGE, transfer.from, new PageRequest(transfer.after), Duration.ofMillis(PAGE_MILLIS), worker, page -> {
                     transferring = false;
                     if (page.isEmpty() || !addPage(transfer, page.get())) {
-                        // Other load balancers get their turn until this one reports its position again.
+                        // The transfer has failed. Forget this peer until it reports its position again, so that the
+                        // next transfer uses another peer.
                         peers.remove(transfer.from);
                     }
                     onChange.run();
@@ -229,7 +256,8 @@ final class PeerExchange {
                 && !sentConnected
                 && position.serial() <= own
                 && !position.equals(store.mirror().position())) {
-            // The database may have lost changes. The other one checks that when it receives this position.
+            // Send our change log position to the peers again. This peer has database access and yet lacks our latest
+            // change, so the database may have lost it. On receiving our position, the peer checks that and tells us.
             positions.withdraw();
         }
         if (lacks(position)) {
@@ -246,7 +274,10 @@ final class PeerExchange {
         }
     }
 
-    /** A document that changes between two pages gets a higher serial, and so it comes again. */
+    /**
+     * Sends the page of documents that follows serial {@code after}. A document that changes between pages gets a
+     * higher serial and is sent again.
+     */
     private Page pageAfter(long after) {
         Mirror mirror = store.mirror();
         List<Mirror.Entry> newer = mirror.entries().stream()
@@ -265,7 +296,10 @@ final class PeerExchange {
         return new Page(mirror.position(), mirror.digest(), entries, entries.size() < newer.size());
     }
 
-    /** Returns false if the sender's documents cannot be used, or are older than it has reported. */
+    /**
+     * Adds a received page of documents to a transfer. Returns false if the documents cannot be used, or are older than
+     * the position that the sender reported earlier.
+     */
     private boolean addPage(Transfer running, Page page) {
         String from = running.from;
         try {
@@ -284,7 +318,8 @@ final class PeerExchange {
 
         Optional<Mirror> complete = running.entries.build(page.position(), page.digest());
         if (complete.isEmpty() && !running.whole) {
-            // The two differ in older changes, too.
+            // The checksum does not match after applying the peer's recent changes, so older documents must differ too.
+            // Fetch all documents.
             ask(new Transfer(from, Mirror.EMPTY, running.lost));
             return true;
         }

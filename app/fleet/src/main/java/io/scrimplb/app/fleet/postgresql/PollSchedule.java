@@ -1,12 +1,12 @@
 package io.scrimplb.app.fleet.postgresql;
 
 /**
- * Decides when to read the change log and when to test the notifications. Push counts as working only after a probe has made the
- * whole way: sent on one connection, received on the other. Has no thread and no clock; times are milliseconds of a clock that only
- * goes forward. Not thread-safe.
+ * Decides when to read the database's change log and when to send a probe, which is a test notification. Notifications
+ * count as working only after a probe sent on the query connection has arrived on the listening connection. Uses no
+ * thread or clock; times are monotonic milliseconds. Not thread-safe.
  */
 final class PollSchedule {
-    /** After a read that failed. */
+    /** Retry delay after a failed read. */
     static final long RETRY_MILLIS = 2_000;
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -25,7 +25,10 @@ final class PollSchedule {
     private final long timeoutMillis;
 
     private boolean pushes;
-    /** Whether the last attempt to listen has failed. At the start, push neither works nor is broken. */
+    /**
+     * Whether the last attempt to listen for database notifications failed. False at startup, when it is not yet known
+     * whether notifications work.
+     */
     private boolean broken;
 
     private long readAt;
@@ -44,13 +47,14 @@ final class PollSchedule {
         return broken;
     }
 
-    /** The step that is due. It counts as begun. */
+    /** Returns the step that is due and marks it as started. */
     Step next(long now) {
         if (now >= probeDeadline) {
             pushFailed(now);
             return Step.LISTEN_AGAIN;
         }
-        // Before reading, so that a stream of changes cannot put it off.
+        // Send a due test notification before any read. Otherwise, a steady stream of changes could postpone the test
+        // forever.
         if (now >= probeAt) {
             probeAt = NEVER;
             probing = true;
@@ -63,12 +67,12 @@ final class PollSchedule {
         return Step.WAIT;
     }
 
-    /** When the next step is due. */
+    /** Returns the time at which the next step is due. */
     long dueAt() {
         return Math.min(readAt, Math.min(probeAt, probeDeadline));
     }
 
-    /** The database or another load balancer says that there is a change. */
+    /** Schedules an immediate read because the database or a peer has reported a change. */
     void changed(long now) {
         readAt = Math.min(readAt, now);
     }
@@ -77,13 +81,13 @@ final class PollSchedule {
         readAt = Math.min(readAt, now + RETRY_MILLIS);
     }
 
-    /** A new connection listens. */
+    /** Called when a new connection has started listening. Schedules an immediate probe. */
     void listening(long now) {
         probeAt = now;
     }
 
     void probeSent(long now) {
-        // It may have been received already.
+        // Start the timeout only if the test notification has not already arrived.
         if (probing) {
             probeDeadline = now + timeoutMillis;
         }
@@ -94,17 +98,17 @@ final class PollSchedule {
         probeDeadline = NEVER;
         probeAt = now + probeMillis;
         if (!pushes) {
-            // Catches up with what was changed while nobody listened.
+            // Catch up on changes made while notifications were not working.
             changed(now);
         }
         pushes = true;
         broken = false;
     }
 
-    /** The listening connection has failed, or the probe could not be sent. */
+    /** Called when the listening connection has failed or a probe could not be sent. */
     void pushFailed(long now) {
         if (pushes) {
-            // Shows at once whether the database is gone, too.
+            // Notifications have just stopped working. Read immediately to find out whether the whole database is down.
             changed(now);
         }
         pushes = false;

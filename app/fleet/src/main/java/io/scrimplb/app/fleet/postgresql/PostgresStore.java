@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the shared configuration in PostgreSQL and serves it from memory. Thread-safe.
  *
- * <p>{@link DatabaseDocuments} talks to the database. The thread of this class never does, and another one writes the copy. So
- * listeners and other load balancers are served while the database or the disk hangs.
+ * <p>Database access (see {@link DatabaseDocuments}) and writes to the on-disk copy never run on the store's own
+ * thread. That thread can therefore keep serving listeners and peers if the database or the disk hangs.
  */
 public final class PostgresStore implements ConfigStore {
     public static final Descriptor CONFIG_WAY = new Descriptor(
@@ -57,19 +57,22 @@ public final class PostgresStore implements ConfigStore {
             "scrimp_config_serial",
             "Serial number of the latest database change that has been applied. Only with PostgreSQL.");
 
-    /** Invalid documents that the status names one by one. */
+    /** Maximum number of invalid documents that the status lists individually. */
     static final int MAX_REFUSALS = 20;
 
     private static final Duration TICK = Duration.ofMillis(100);
     private static final Duration COPY_INTERVAL = Duration.ofSeconds(1);
-    /** How long a change waits until the other load balancers have it in force. */
+    /** How long a save waits for the other load balancers to apply the change. */
     private static final long REPLICATION_MILLIS = 3_000;
 
-    /** How long a start waits for the database if it has a copy to serve. */
+    /** How long startup waits for the database when an on-disk copy is available. */
     private static final Duration START_WITH_COPY = Duration.ofSeconds(3);
 
     private static final Duration START_WITHOUT_COPY = Duration.ofSeconds(30);
-    /** Each restart of the database means a moment without notifications. That is no reason to look for a firewall. */
+    /**
+     * Delay before logging the fallback to polling. Every database restart briefly interrupts notifications, which
+     * should not trigger a warning about firewalls.
+     */
     private static final long QUIET_PULL_MILLIS = 5_000;
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
@@ -88,10 +91,10 @@ public final class PostgresStore implements ConfigStore {
     private final Roster roster;
 
     private final List<Consumer<Configuration>> listeners = new ArrayList<>();
-    /** What the listeners have. Written under their lock. */
+    /** The mirror last passed to the listeners. Written while holding the {@code listeners} lock. */
     private volatile Mirror published = Mirror.EMPTY;
 
-    // Only for the thread of the store.
+    // Accessed only on the store's worker thread.
     private final PeerExchange exchange;
     private final List<PendingSave> pendingSaves = new ArrayList<>();
     private List<Problem> refusals = List.of();
@@ -107,9 +110,9 @@ public final class PostgresStore implements ConfigStore {
     private volatile boolean closed;
 
     /**
-     * @param config with a database
-     * @param state directory for all state of this process
-     * @param rules asked about each document by itself, on any thread
+     * @param config the store settings, which must include a database
+     * @param state the state directory of this process
+     * @param rules used to validate each document in isolation; may be called on any thread
      */
     public PostgresStore(
             StoreConfig config, StateDirectory state, ConfigurationRules rules, Peers peers, Roster roster) {
@@ -128,10 +131,12 @@ public final class PostgresStore implements ConfigStore {
     }
 
     /**
-     * Reads the last good copy and then the database. Does not fail without the database, but may wait for it: 3 s if there is a copy,
-     * else 30 s.
+     * Loads the configuration, first from the on-disk copy and then from the database.
      *
-     * @throws StartException if the only documents that it finds do not fit into the memory
+     * <p>If the database is unavailable, startup continues without it after 3 s. If there is no on-disk copy either,
+     * the wait is 30 s.
+     *
+     * @throws StartException if the only available documents do not fit in memory
      */
     @Override
     public void open(FeatureContext context) throws StartException {
@@ -142,7 +147,8 @@ public final class PostgresStore implements ConfigStore {
         documents.start(saved.orElse(Mirror.EMPTY), restored ? START_WITH_COPY : START_WITHOUT_COPY);
         Optional<String> tooLarge = documents.tooLarge().or(() -> copyTooLarge);
         if (!hasCopy() && tooLarge.isPresent()) {
-            // Other applications would be served without the filters that the documents give them.
+            // Refuse to start if the configuration does not fit in memory. Starting without it would serve applications
+            // without their filters, such as access restrictions.
             throw new StartException(StartException.Kind.FAILED, "the database: " + tooLarge.get());
         }
         update();
@@ -162,7 +168,8 @@ public final class PostgresStore implements ConfigStore {
     @Override
     public void start() {
         startedAt = ChangeLogFollower.millis();
-        // The start may have waited for the database. That was no pause.
+        // Reset the pause detector, which would mistake a long wait for the database during startup for a suspension of
+        // the process.
         pauses.caughtUpTo(Long.MAX_VALUE);
         started = true;
         worker.every(Duration.ZERO, TICK, this::update);
@@ -181,7 +188,10 @@ public final class PostgresStore implements ConfigStore {
         }
     }
 
-    /** Whether the mirror came from the database, the disk or another load balancer. It may be empty all the same. */
+    /**
+     * Returns whether the documents have been loaded from the database, the disk or a peer. Also true if loading
+     * succeeded but there are no documents.
+     */
     private boolean hasCopy() {
         return restored
                 || caughtUp
@@ -196,7 +206,10 @@ public final class PostgresStore implements ConfigStore {
         });
     }
 
-    /** Does all that follows from a change, a message or the time. */
+    /**
+     * Publishes changes, updates the status and completes pending saves. Runs after each change, message and timer
+     * tick.
+     */
     private void update() {
         long readAt = documents.lastRead();
         publish();
@@ -210,7 +223,10 @@ public final class PostgresStore implements ConfigStore {
         pendingSaves.removeIf(this::finish);
     }
 
-    /** Without the database, that is what the other load balancers have. Without them too, it is the copy, if there is one. */
+    /**
+     * Returns whether this store has the latest available configuration. If the database is unavailable, the peers'
+     * configuration counts as the latest. If no peer responds either, the on-disk copy does.
+     */
     private boolean hasLatest() {
         if (documents.failure().isEmpty()) {
             return true;
@@ -285,7 +301,10 @@ public final class PostgresStore implements ConfigStore {
         };
     }
 
-    /** Answers the author of a change if all have it, or the time is over. */
+    /**
+     * Completes a pending save once all load balancers have the change or the deadline has passed. Returns whether it
+     * was completed.
+     */
     private boolean finish(PendingSave waiting) {
         Map<String, Long> serials = new HashMap<>();
         peers.otherIds().forEach(id -> serials.put(id, exchange.serials().getOrDefault(id, 0L)));
@@ -299,7 +318,8 @@ public final class PostgresStore implements ConfigStore {
         boolean done = late.isEmpty() || closed || ChangeLogFollower.millis() >= waiting.deadline();
         if (done) {
             Replication all = roster.replication(serials.keySet(), late);
-            // The database orders all changes, so none is provisional.
+            // Never mark the result as provisional. The database orders all changes, so a committed change cannot
+            // conflict with a change made on an unreachable load balancer.
             waiting.result()
                     .complete(new SaveResult(
                             waiting.change().revision(), new Replication(all.on(), all.missing(), false)));

@@ -21,27 +21,28 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The work of {@code scrimp store}: prunes the change log, and moves documents.
+ * Implements the {@code scrimp store} operations that prune the change log and move documents.
  *
- * <p>A move copies documents with their history between the embedded store and the database. Revisions keep their ids, so a move can be
- * repeated, and the files of other load balancers still fit after a move back. The source stays as it is. Close the connection
- * after an exception.
+ * <p>A move copies documents with their history between the embedded store and the database, leaving the source
+ * unchanged. Revision IDs are preserved, so a move can be repeated, and the files of other load balancers remain
+ * compatible after moving back. Close the connection after an exception.
  */
 public final class StoreMaintenance {
-    /** What was copied. Deleted documents count. */
+    /** The number of documents and revisions copied, including deleted documents. */
     public record Moved(int documents, int revisions) {}
 
     private StoreMaintenance() {}
 
     /**
-     * Adds the revisions that the database lacks, all or none.
+     * Atomically adds the revisions that are missing from the database.
      *
-     * @param owner a connection of the role that owns the tables
-     * @throws StoreException if a document has a conflict, is not valid, or was changed in both stores
+     * @param owner a connection whose role owns the tables
+     * @throws StoreException if a document has a conflict, is invalid, or was changed in both stores
      */
     public static Moved toDatabase(EmbeddedFiles files, Connection owner, ConfigurationRules rules)
             throws SQLException, StoreException {
-        // The embedded store uses the valid part of a document, but from the database nothing of it would count.
+        // Refuse to move invalid documents, because the move would change their effect. The embedded store applies the
+        // valid parts of an invalid document, but the database store ignores it entirely.
         List<String> problems = rules.problems(files.current());
         if (!problems.isEmpty()) {
             throw new StoreException(StoreException.Kind.INVALID, problems.get(0));
@@ -68,7 +69,10 @@ public final class StoreMaintenance {
         return new Moved(documents, revisions);
     }
 
-    /** The oldest first. Without conflicts, the current revision has the highest number. */
+    /**
+     * Returns the revisions of a document that are missing from the database, oldest first. Throws if the document has
+     * unresolved conflicts.
+     */
     private static List<Revision> missing(EmbeddedFiles files, Document document, Connection connection)
             throws SQLException, StoreException {
         Revision current = document.current();
@@ -145,7 +149,8 @@ public final class StoreMaintenance {
                     "the database has " + count + " documents, but the embedded store can hold only "
                             + EmbeddedFiles.MAX_DOCUMENTS + "; delete some first");
         }
-        // Also those that were deleted long ago, or they would come back.
+        // Also process documents that exist only as files. They may have been deleted from the database long ago, and
+        // their old files must not bring them back.
         Set<DocumentKey> keys = new TreeSet<>(files.current().documents().keySet());
         all.entries().forEach(entry -> keys.add(entry.key()));
         int documents = 0;
@@ -162,8 +167,11 @@ public final class StoreMaintenance {
     }
 
     /**
-     * The embedded store takes a revision only if its id fits its content. That is not so where the database spells a number or an
-     * escape in another way. Such a revision and those after it get new ids.
+     * Merges a document's history from the database into the embedded store's files.
+     *
+     * <p>Revision IDs are recomputed, because the embedded store requires each ID to be a hash of its revision. Most
+     * stay the same. But if the database has formatted a revision's JSON differently, that revision and all later ones
+     * get new IDs.
      */
     private static void merge(EmbeddedFiles files, DocumentKey key, List<Revision> newestFirst) throws IOException {
         List<Revision> history = new ArrayList<>(newestFirst);
@@ -171,7 +179,8 @@ public final class StoreMaintenance {
         Map<String, String> newIds = new HashMap<>();
         List<Revision> revisions = new ArrayList<>();
         List<String> replaced = new ArrayList<>();
-        // If the log was shortened, nothing links it to what the files have from before the move to the database.
+        // Mark revisions in the files as replaced if they predate the database's oldest revision. Pruning may have
+        // removed the revisions that linked them, and they would then look like conflicts.
         Revision oldest = history.get(0);
         for (Revision before : files.revisions(key)) {
             if (before.number() < oldest.number() && !before.time().isAfter(oldest.time())) {
@@ -183,7 +192,8 @@ public final class StoreMaintenance {
                     .map(id -> newIds.getOrDefault(id, id))
                     .toList();
             replaced.addAll(parents);
-            // The files know more about their own revisions than the database does.
+            // Skip revisions that the embedded store already has, because its copy of a revision carries more
+            // information than the database's copy.
             ChangeLog.compact(written)
                     .filter(old -> !files.knows(key, old.id()))
                     .ifPresent(old -> {
@@ -205,13 +215,15 @@ public final class StoreMaintenance {
     }
 
     /**
-     * Deletes the revisions that were replaced some days ago or earlier. A document keeps its latest revision, and all of them
-     * while the latest one is not valid. Others may read and write meanwhile. The database cannot do that by itself: only
-     * this program knows which revision is valid.
+     * Deletes the revisions that were replaced at least {@code keepDays} days ago. Concurrent reads and writes are
+     * safe.
      *
-     * @param owner a connection of the role that owns the tables. Close it after an exception
+     * <p>If a document's latest revision is invalid, all its revisions are kept, because an older one is still in
+     * effect. That check requires Scrimp's validation, so pruning cannot be done in SQL alone.
+     *
+     * @param owner a connection whose role owns the tables. Close it after an exception
      * @param keepDays 0 or more
-     * @return how many revisions were deleted
+     * @return the number of deleted revisions
      */
     public static long prune(Connection owner, ConfigurationRules rules, int keepDays) throws SQLException {
         Mirror checked = new ChangeLog(rules).readFirst(owner, Mirror.EMPTY);
@@ -219,7 +231,8 @@ public final class StoreMaintenance {
                 .filter(entry -> entry.refusal().isPresent())
                 .map(entry -> entry.key().toString())
                 .toArray();
-        // Later changes were not checked. If one is not valid, the revision before it is still needed.
+        // Ignore changes that were written after the validation above. Such a change might be invalid, and the revision
+        // before it would then still be needed.
         try (PreparedStatement delete = ChangeLog.prepare(
                 owner,
                 "DELETE FROM scrimp.changes c USING (SELECT kind, name, max(number) AS number FROM scrimp.changes"

@@ -1,9 +1,10 @@
 /**
- * The shared configuration in PostgreSQL. {@link io.scrimplb.app.fleet.postgresql.PostgresStore} is the entry.
+ * Stores the shared configuration in PostgreSQL. The entry point is {@link
+ * io.scrimplb.app.fleet.postgresql.PostgresStore}.
  *
- * <p>Every change is a row of the change log, with a serial. A load balancer holds the latest row of each document in memory
- * ({@code Mirror}) and on disk ({@code LastGoodCopy}). It reads newer rows ({@code ChangeLog}) when {@code PollSchedule} says
- * so, or gets them from other load balancers ({@code PeerExchange}).
+ * <p>Every change is a row in the change log with a serial number. A load balancer keeps the latest row of each
+ * document in memory ({@code Mirror}) and on disk ({@code LastGoodCopy}). It reads newer rows ({@code ChangeLog}) at
+ * the times chosen by {@code PollSchedule}, or fetches them from other load balancers ({@code PeerExchange}).
  */
 @NullMarked
 package io.scrimplb.app.fleet.postgresql;

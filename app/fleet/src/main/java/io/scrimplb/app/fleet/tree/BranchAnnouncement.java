@@ -45,18 +45,24 @@ import org.jspecify.annotations.Nullable;
  */
 public record BranchAnnouncement(List<Application> applications, List<Problem> problems) {
 
-    /** The range of {@link Application#weight}. Parents use the sum in the branch. */
+    /**
+     * The upper limit for the announced {@link Application#weight}. The limit does not distort balancing, because
+     * parent load balancers use the uncapped weight in the announced {@code Branch}.
+     */
     private static final int MAX_PLAIN_WEIGHT = 1_000;
 
-    /** A load balancer that answers itself counts as one endpoint with the default weight. */
+    /**
+     * The weight of an application whose responses the load balancer generates itself. It equals the default weight of
+     * one endpoint.
+     */
     private static final int RESPONDER_WEIGHT = 100;
 
-    /** How an endpoint counts for the parents, the best first. */
+    /** The state of an endpoint as reported to the parents, ordered from best to worst. */
     public enum Fitness {
         FIT(Branch.State.FIT),
         DOUBTED(Branch.State.DOUBTED),
         STOPPED(Branch.State.STOPPED),
-        /** It gets no requests at all, so it is not announced. */
+        /** The endpoint receives no requests and is not announced. */
         OUT_OF_SERVICE(Branch.State.STOPPED);
 
         private final Branch.State state;
@@ -65,7 +71,14 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             this.state = state;
         }
 
-        /** A version that waits here is fit, because the parents decide about versions for their clients. So is a held one. */
+        /**
+         * Determines the state in which an endpoint is reported to the parent load balancers.
+         *
+         * <p>An endpoint that is merely asleep or paused for a deploy counts as {@code FIT}.
+         *
+         * <p>So does an endpoint whose version gets no traffic here yet, because the parents decide for themselves
+         * which version to use.
+         */
         static Fitness of(UpstreamCondition.OfEndpoint endpoint) {
             Set<EndpointFact> facts = endpoint.facts().keySet();
             if (facts.contains(EndpointFact.DRAINING) || facts.contains(EndpointFact.DISABLED)) {
@@ -79,13 +92,13 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * An endpoint as the proxy names it.
+     * Identifies an endpoint by the names that the proxy uses.
      *
-     * @param address as {@link io.scrimplb.proxy.endpoint.Endpoint#label}
+     * @param address formatted by {@link io.scrimplb.proxy.endpoint.Endpoint#label}
      */
     public record EndpointName(String application, String member, String address) {}
 
-    /** The endpoints that are not fit. */
+    /** Returns the state of every endpoint whose state is worse than {@code FIT}. */
     public static Map<EndpointName, Fitness> unfit(Collection<UpstreamCondition> conditions) {
         Map<EndpointName, Fitness> unfit = new HashMap<>();
         for (UpstreamCondition condition : conditions) {
@@ -101,9 +114,9 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * @param self this load balancer in its own cluster
-     * @param ports as {@link ParentPorts#ports}
-     * @param unfit as {@link #unfit}
+     * @param self this load balancer as a member of its own cluster
+     * @param ports the result of {@link ParentPorts#ports}
+     * @param unfit the result of {@link #unfit}
      */
     public static BranchAnnouncement of(
             Member self,
@@ -140,8 +153,10 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Returns placeholders for the routes that the parents have to keep closed. A parent cannot work these out, because
-     * a child does not announce its filters.
+     * Returns placeholder applications that make the parent load balancers block the routes that are blocked here.
+     *
+     * <p>For example, when a password-protected application disappears, its paths must not fall through to another
+     * application. A parent must be told this explicitly, because it does not know this load balancer's filters.
      */
     static List<Application> closed(Member self, List<ClosedPath> entries) {
         List<Application> closed = new ArrayList<>();
@@ -165,8 +180,9 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Groups the applications that lead to the same program, and maps each of their names to the name of its group. A
-     * parent cannot work this out, because the child gives each application its own port.
+     * Groups the applications that forward to the same backend address or directory, and returns a map from application
+     * name to group name. A parent load balancer cannot detect such sharing itself, because it reaches each application
+     * through a separate port of this load balancer.
      */
     private static Map<String, String> sharedPrograms(List<ExportedUpstream> served) {
         Map<String, String> firstUsers = new HashMap<>();
@@ -193,9 +209,11 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * What parents need to protect the path at which a request ends up; null if they need nothing.
+     * Describes how an application rewrites paths and which backend it shares with other applications. Parent load
+     * balancers need this to apply access rules to the path that the backend finally receives. Returns null if the
+     * application neither rewrites paths nor shares a backend.
      *
-     * @param group see {@link #sharedPrograms}; null if the application has its program for itself
+     * @param group see {@link #sharedPrograms}; null if no other application uses the same backend
      */
     private static ApplicationOptions.@Nullable Content content(ExportedUpstream application, @Nullable String group) {
         ApplicationOptions.Rewrites rewrites = ChildRewrites.describe(application.upstream(), WireLimits.PATH_CHARS)
@@ -224,7 +242,10 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                 application.routes().keySet());
     }
 
-    /** The longest one, as {@link Branch#path} asks for. Of equal ones always the same. */
+    /**
+     * Computes the value of {@link Branch#path}. Each endpoint may be reached through a chain of load balancers. This
+     * method takes the longest chain and appends this load balancer. Ties are broken deterministically.
+     */
     private static List<String> path(ExportedUpstream application, Member self) {
         List<String> path = new ArrayList<>(application.versions().stream()
                 .flatMap(version -> version.endpoints().stream())
@@ -236,7 +257,10 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
         return path;
     }
 
-    /** Sums up the endpoints that are in the best state. Empty if none is in service. */
+    /**
+     * Summarizes the endpoints of one application version for the parent load balancers. Only the endpoints in the
+     * healthiest state are counted. Returns empty if no endpoint is in service.
+     */
     private static Optional<Branch> branch(
             ExportedUpstream application,
             ExportedUpstream.Version version,
@@ -268,10 +292,16 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                 application.tenant()));
     }
 
-    /** Every path on every domain. */
+    /** The routes formed by all combinations of the given domains and paths. */
     private record Routes(List<String> domains, List<String> paths) {}
 
-    /** An announcement has the same paths on all its domains. To join different ones would claim routes that are not served. */
+    /**
+     * Returns an application's routes to announce to the parent load balancers.
+     *
+     * <p>An announcement has one list of paths for all its domains. It cannot express {@code a.com/x} and {@code
+     * b.com/y} without also claiming {@code a.com/y}. This method therefore groups the domains that have identical
+     * paths, and returns only the group with the most routes.
+     */
     private static Optional<Routes> routes(ExportedUpstream application, List<Problem> problems) {
         if (application.onOtherPorts()) {
             problems.add(FleetProblem.BRANCH_PORTS_DIFFER.of(application.name(), application.port()));
@@ -281,7 +311,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
         }
         Map<Set<String>, List<String>> byPaths = new LinkedHashMap<>();
         application.routes().forEach((host, paths) -> {
-            // An IPv6 address names this machine, not a parent.
+            // Skip hosts that are IPv6 addresses. Clients that use such an address connect to this machine directly,
+            // never through a parent load balancer.
             if (!host.startsWith("[")) {
                 byPaths.computeIfAbsent(paths, same -> new ArrayList<>()).add(host);
             }
@@ -326,7 +357,9 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             ApplicationOptions.@Nullable Content content) {
         UpstreamSpec upstream = application.upstream();
         return new ApplicationOptions(
-                // The child has not the application's certificate. It verifies that one itself.
+                // Tell the parent not to verify the TLS certificate. The parent connects to this load balancer, which
+                // does not have the application's certificate. That certificate is verified on the next hop, from here
+                // to the application.
                 application.protocol() == ApplicationProtocol.HTTPS
                         ? new ApplicationOptions.BackendTls(null, null, true)
                         : null,

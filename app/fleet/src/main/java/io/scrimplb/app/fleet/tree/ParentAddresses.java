@@ -22,30 +22,34 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The addresses from which parents connect. One that has left its cluster counts for a while, because it may still serve its last
- * clients. While there is no parent at all, all stay: parents that have lost their cluster keep their routes. Not thread-safe.
+ * Tracks the addresses from which parent load balancers may connect. Not thread-safe.
+ *
+ * <p>When a parent leaves the cluster, its address is kept for a while, because it may still be serving its last
+ * clients. While no parent is visible, all addresses are kept. The parents may merely have lost contact with the
+ * cluster, and would then keep sending requests here.
  */
 public final class ParentAddresses {
 
     static final Duration KEEP = Duration.ofMinutes(10);
 
-    /** Addresses of parents that have left. The oldest is forgotten first. */
+    /** Maximum number of retained addresses of departed parents. The oldest address is evicted first. */
     static final int MAX_GONE = 64;
 
     private Set<InetAddress> present;
 
-    /** With the time at which each left, the oldest first. */
+    /** The addresses of departed parents with their departure times, oldest first. */
     private final Map<InetAddress, Instant> gone = new LinkedHashMap<>();
 
-    /** @param before those that an earlier run of this process knew */
+    /** @param before the addresses saved by an earlier run of this process */
     public ParentAddresses(Set<InetAddress> before) {
         present = Set.copyOf(before);
     }
 
     /**
-     * Takes the present view of the parents' cluster. Call it regularly.
+     * Updates the addresses from the current view of the parents' cluster. Call this regularly.
      *
-     * @param seedAddress as {@link io.scrimplb.membership.Membership#seedAddress}. A parent most likely connects from there
+     * @param seedAddress returns a parent's most likely source address; see {@link
+     *     io.scrimplb.membership.Membership#seedAddress}
      */
     public void see(ClusterView view, Function<Member, Optional<InetAddress>> seedAddress, Instant now) {
         Set<InetAddress> next = view.members().stream()
@@ -67,10 +71,13 @@ public final class ParentAddresses {
     }
 
     /**
-     * Who may connect to the ports for parents, and so name any client address. With {@code auto}, a parent comes through the tunnel if it
-     * has a public address or is on this machine, so nobody else at such an address gets in.
+     * Returns the networks from which parent load balancers may connect directly. Anyone in these networks is trusted
+     * to state the real client's address.
      *
-     * @param named {@code parents.source-addresses}
+     * <p>If the tunnel mode is {@code auto}, parents that have a public address or run on this machine are left out,
+     * and must use the tunnel.
+     *
+     * @param named the value of {@code parents.source-addresses}
      */
     static TrustedNetworks admitted(Set<InetAddress> parents, List<AddressRange> named, TunnelMode tunnel) {
         if (tunnel == TunnelMode.ON) {

@@ -34,36 +34,40 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ports at which parents reach the applications: one for each version of each. A port must not soon lead to another
- * application, because a parent may not have heard of the change. Not thread-safe.
+ * Allocates the ports through which parents reach the applications, with one port per application version. A port is
+ * not reused for another application right away, because a parent may not have learned of the change yet. Not
+ * thread-safe.
  */
 public final class ParentPorts {
 
-    /** Ports in use. As many as one announcement has room for. */
+    /** Maximum number of ports in use, which is the number of applications that fit in one announcement. */
     static final int MAX_PORTS = WireLimits.APPLICATIONS;
 
-    /** Ports that are kept for versions that have gone. The oldest is freed first. */
+    /** Maximum number of ports reserved for removed versions. The oldest reservation is released first. */
     static final int MAX_KEPT = 200;
 
-    /** Least time for which such a port stays open, so that parents get an answer until they have heard of the change. */
+    /**
+     * Minimum time that a removed version's port stays open, so that parents get responses until they learn of the
+     * change.
+     */
     static final Duration LINGER = Duration.ofSeconds(10);
 
-    /** Time for which nobody else gets it. */
+    /** How long a removed version's port stays reserved. */
     static final Duration KEEP = Duration.ofMinutes(10);
 
     private static final String LISTENER = "parents-";
 
-    /** @param version empty for endpoints without one */
+    /** @param version empty for unversioned endpoints */
     public record Key(String application, String version) {}
 
     private static final class Slot {
 
         private final int port;
 
-        /** As it was last served; null if only an earlier run of this process served it. */
+        /** The application as it was last served; null if only an earlier run of this process served it. */
         private @Nullable ExportedUpstream served;
 
-        /** Null while it is served. */
+        /** When the version was removed, or null while it is served. */
         private @Nullable Instant goneSince;
 
         Slot(int port) {
@@ -78,10 +82,10 @@ public final class ParentPorts {
     private final PortRange range;
     private final InetAddress address;
 
-    /** Of those that have gone, the oldest comes first. */
+    /** The allocated ports. The slots of removed versions are ordered oldest first. */
     private final Map<Key, Slot> slots = new LinkedHashMap<>();
 
-    /** Ports that could not be bound, and when. */
+    /** Ports that could not be bound, each with the time of the failure. */
     private final Map<Integer, Instant> busy = new HashMap<>();
 
     /**
@@ -99,9 +103,9 @@ public final class ParentPorts {
     }
 
     /**
-     * Adds the listeners for parents to a spec. A version for which no port is left gets none.
+     * Adds the listeners for parents to a spec. A version gets no listener if no port is available.
      *
-     * @param fallback certificate for the case that the spec has none
+     * @param fallback the certificate to use if the spec has none
      */
     public ProxySpec extend(
             ProxySpec spec, List<ExportedUpstream> served, Supplier<CertificateSpec> fallback, Instant now) {
@@ -119,7 +123,7 @@ public final class ParentPorts {
                 listen(application, key.version(), slot.port, listeners, routes);
             }
         });
-        // Of two listeners with the same address, the proxy opens the first.
+        // Put the parent listeners first, because the first listener wins if two have the same address.
         listeners.addAll(spec.listeners());
         TlsSpec tls = spec.tls();
         if (tls.certificates().isEmpty()
@@ -156,8 +160,9 @@ public final class ParentPorts {
         }
         listeners.add(new HttpListenerSpec(
                 name, at, protocol == ApplicationProtocol.HTTPS, OptionalInt.empty(), Optional.of(version)));
-        // The parent sends requests for all hosts that any child has under this name.
-        // A tenant must not get those of others by choosing their name.
+        // If the application belongs to a tenant, accept only requests for the tenant's own hosts. A parent treats
+        // applications with the same name as one, even on different children. A tenant could otherwise get another
+        // application's requests by copying its name.
         Set<String> hosts = application.tenant() == null
                 ? Set.of(Claims.ANY_DOMAIN)
                 : application.routes().keySet();
@@ -169,8 +174,9 @@ public final class ParentPorts {
         served.forEach(application -> application.versions().stream()
                 .limit(Branch.MAX_VERSIONS)
                 .forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
-        // An open port stays. Else a member could ask for it as its listen port, and get the requests of another
-        // application.
+        // Release a port that was reserved for parents if a client listener now wants it, but only if it is closed.
+        // Parents may still be sending requests to an open port, and a backend could steal them by choosing it as its
+        // listen-port.
         slots.values().removeIf(slot -> !slot.isOpen(now) && ofClients.contains(slot.port));
         retire(wanted.keySet(), now);
         Set<Integer> taken = new HashSet<>(ofClients);
@@ -211,7 +217,10 @@ public final class ParentPorts {
         gone.subList(0, Math.max(0, gone.size() - MAX_KEPT)).forEach(slots::remove);
     }
 
-    /** Begins at a hash of the key, so that a load balancer that has lost its files most likely chooses as before. */
+    /**
+     * Finds a free port. The search starts at a hash of the key, so that a load balancer that has lost its state will
+     * probably choose the same port again.
+     */
     private OptionalInt free(Key key, Set<Integer> taken) {
         int size = range.last() - range.first() + 1;
         int start = Math.floorMod((key.application() + ' ' + key.version()).hashCode(), size);
@@ -225,9 +234,9 @@ public final class ParentPorts {
     }
 
     /**
-     * Gives up the ports that the proxy could not bind.
+     * Releases the ports that the proxy could not bind.
      *
-     * @return whether there were any, so that {@link #extend} will choose others
+     * @return whether any port was released, in which case the next {@link #extend} chooses a replacement
      */
     public boolean giveUpBusy(List<SpecProblem> problems, Instant now) {
         Set<String> unbound = problems.stream()
@@ -241,7 +250,7 @@ public final class ParentPorts {
         return slots.values().removeAll(failed);
     }
 
-    /** The ports that are in use or kept. */
+    /** Returns the ports that are in use or reserved. */
     public Map<Key, Integer> ports() {
         Map<Key, Integer> ports = new LinkedHashMap<>();
         slots.forEach((key, slot) -> ports.put(key, slot.port));

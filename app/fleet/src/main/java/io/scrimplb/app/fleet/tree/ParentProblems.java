@@ -17,12 +17,15 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What keeps a load balancer's applications from its parents. Thread-safe. */
+/** Collects the problems that prevent the parents from serving this load balancer's applications. Thread-safe. */
 final class ParentProblems {
 
     private static final Logger log = LoggerFactory.getLogger(ParentProblems.class);
 
-    /** Lines about applications that are not announced. Members cause them. */
+    /**
+     * Maximum number of problems reported about applications that could not be announced to the parents. Without a
+     * limit, a backend could flood the status with them.
+     */
     private static final int MAX_LEFT_OUT = 20;
 
     private final RefusalReports refusals = new RefusalReports();
@@ -40,12 +43,12 @@ final class ParentProblems {
         missing = found ? Optional.empty() : missing.or(() -> Optional.of(noParent()));
     }
 
-    /** Takes all that a parent refuses. */
+    /** Replaces the list of rejections reported by a parent. */
     void reported(Member parent, List<String> lines) {
         refusals.reported(parent, lines);
     }
 
-    /** Takes all that this load balancer does not announce. Logs each new line. */
+    /** Replaces the messages about applications that are not announced, and logs each new message. */
     synchronized void leftOut(List<Problem> problems) {
         leftOut.set(problems.stream().distinct().limit(MAX_LEFT_OUT).toList())
                 .begun()
@@ -56,7 +59,7 @@ final class ParentProblems {
         fromCluster.report(ClusterProblems.toProblem(problem).withSubject(new Subject("cluster", "of the parents")));
     }
 
-    /** Takes the reason why no parent is found. */
+    /** Records why no parent can be found. */
     synchronized void notFound(ClusterProblem problem) {
         missing = missing.map(known -> known.withCauses(List.of(ClusterProblems.toProblem(problem))));
     }

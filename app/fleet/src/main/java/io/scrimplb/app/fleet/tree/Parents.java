@@ -49,21 +49,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A load balancer's part in the cluster of its parents, where it is a backend. Opens the ports for them, and announces what is
- * served there. Thread-safe.
+ * Joins the parents' cluster as a backend, opens ports for the parents and announces the applications served on those
+ * ports. Thread-safe.
  */
 public final class Parents implements Feature {
 
     /**
-     * Least time between two polls of the endpoints, ms; up to twice as long by chance. Else two load balancers that are each other's
-     * parents could accept and refuse each other in step for ever.
+     * Minimum interval between checks for endpoint changes to announce to the parents. Random jitter makes the interval
+     * up to twice as long. Without jitter, two load balancers that are each other's parents could keep accepting and
+     * rejecting each other's announcements in lockstep forever.
      */
     private static final int POLL_MILLIS = 100;
 
-    /** Time for the parents to choose other children before this one drains. */
+    /** How long the parents are given to switch to other children before this load balancer drains. */
     private static final Duration GOODBYE = Duration.ofSeconds(2);
 
-    /** Tries to find free ports for one spec. */
+    /** Maximum number of attempts to find free ports for one spec. */
     private static final int BIND_TRIES = 10;
 
     private final ParentsConfig config;
@@ -78,19 +79,27 @@ public final class Parents implements Feature {
     private final DrainTracker drains = new DrainTracker();
     private final Worker worker = Worker.named("parents");
 
-    /** Only for the control thread. Null before {@link #start}. */
+    /** Used only on the control thread. Null before {@link #start}. */
     private volatile @Nullable ParentPorts ports;
 
     private volatile ProxySpec inForce = ProxySpec.empty();
 
-    /** Null before the first spec. To announce nothing then would take back what an earlier run has announced. */
+    /**
+     * The applications and ports to announce to the parents, or null until the proxy is first configured.
+     *
+     * <p>No announcement is sent while this is null. Sending an empty one just after a restart would make the parents
+     * drop this load balancer's applications.
+     */
     private volatile @Nullable Served served;
 
     private volatile @Nullable Membership membership;
     private volatile @Nullable AddressWatcher addressWatcher;
     private volatile Optional<OutboundTunnels> tunnels = Optional.empty();
 
-    /** Guards the addresses. Not this, because a thread of the membership must not wait for an announcement. */
+    /**
+     * Guards the parent addresses. This is a separate lock, because membership threads must not block while an
+     * announcement is being built.
+     */
     private final Object admission = new Object();
 
     private ParentAddresses addresses = new ParentAddresses(Set.of());
@@ -103,7 +112,10 @@ public final class Parents implements Feature {
     private boolean ended;
     private volatile @Nullable CredentialRenewal renewal;
 
-    /** Where the parents reach this load balancer; null for its address in their cluster. */
+    /**
+     * The address at which the parents reach this load balancer. If null, they use the address that it has as a member
+     * of their cluster.
+     */
     private @Nullable String address;
 
     /** @param known number of applications in the registry */
@@ -113,15 +125,15 @@ public final class Parents implements Feature {
             int known,
             List<ClosedPath> closed) {}
 
-    /** All that an announcement depends on. */
+    /** The inputs from which an announcement is computed. */
     private record Inputs(
             Member self, Served served, Map<BranchAnnouncement.EndpointName, BranchAnnouncement.Fitness> unfit) {}
 
     /**
-     * @param registry is used only in calls from the control thread
-     * @param state the directory in which it keeps its credential for the parents
+     * @param registry used only in calls from the control thread
+     * @param state the directory that stores the credential for the parents' cluster
      * @param own the membership in this load balancer's own cluster
-     * @param listenAddress of the listeners for clients
+     * @param listenAddress the bind address of the client listeners
      */
     public Parents(
             ParentsConfig config,
@@ -147,7 +159,7 @@ public final class Parents implements Feature {
         context.addProblems(this::problems);
     }
 
-    /** Joins the parents' cluster in the background. Has to come before the first spec. */
+    /** Joins the parents' cluster in the background. Must be called before the first spec is applied. */
     @Override
     public void start() throws StartException {
         SavedBranch before = file.read(text -> SavedBranch.parse(text, mark())).orElse(SavedBranch.NOTHING);
@@ -186,7 +198,10 @@ public final class Parents implements Feature {
                 pause(), Parents::pause, () -> announceChanges(own.get().view().self(), joined));
     }
 
-    /** Asks for the view under a lock, so that an older one cannot follow a newer one. */
+    /**
+     * Tells the tunnels who the current members of the parents' cluster are. The lock stops concurrent calls from
+     * overwriting a newer member list with an older one.
+     */
     private void connectTunnels() {
         synchronized (admission) {
             tunnels.ifPresent(
@@ -199,7 +214,7 @@ public final class Parents implements Feature {
         announced = null;
     }
 
-    /** Applies a spec with the ports for the parents. On the control thread. */
+    /** Adds the parent ports to a spec and applies it. Must be called on the control thread. */
     public List<SpecProblem> apply(ProxySpec spec) {
         ParentPorts table = Objects.requireNonNull(ports, "not joined");
         List<ExportedUpstream> applications = registry.served();
@@ -213,7 +228,13 @@ public final class Parents implements Feature {
         return found;
     }
 
-    /** Takes changes that leave the spec as it is, such as another path. On the control thread. */
+    /**
+     * Updates the applications announced to the parents if the registry has changed. Must be called on the control
+     * thread.
+     *
+     * <p>Reconfiguring the proxy does this too, but some changes leave the proxy's configuration as it is. An example
+     * is a change among the load balancers below this one.
+     */
     public void follow() {
         Served before = served;
         if (before != null
@@ -232,7 +253,8 @@ public final class Parents implements Feature {
         if (ended || now == null) {
             return;
         }
-        // Before the announcement, so that its first request is let in.
+        // Allow connections from the parents' addresses before announcing applications, so that their first requests
+        // are not refused.
         see(parents.view());
         Inputs inputs =
                 new Inputs(self, now, BranchAnnouncement.unfit(proxy.traffic().conditions()));
@@ -246,7 +268,8 @@ public final class Parents implements Feature {
         List<Application> all = new ArrayList<>(next.applications());
         all.addAll(BranchAnnouncement.closed(self, now.closed()));
         if (announced == null || !all.equals(current.applications())) {
-            // An application that is down or drained here is missing too, but the registry still has it.
+            // Flag the announcement as incomplete if it omits any registered application, such as one that is down or
+            // drained.
             boolean complete = next.applications().stream()
                             .map(Application::name)
                             .distinct()
@@ -276,7 +299,7 @@ public final class Parents implements Feature {
         proxy.admitParents(ParentAddresses.admitted(parents, config.sourceAddresses(), config.tunnel()));
     }
 
-    /** Identifies the parents, without a secret. */
+    /** Returns a string that identifies the parents' cluster without revealing any secret. */
     private String mark() {
         return ClusterSetup.mark(config.cluster()).text() + " "
                 + config.seedSource().provider() + " "
@@ -290,7 +313,7 @@ public final class Parents implements Feature {
         }
     }
 
-    /** What a person has to fix. */
+    /** Returns the problems that the operator must fix. */
     private List<Problem> problems() {
         List<Problem> all = problems.list();
         Optional.ofNullable(addressWatcher).flatMap(AddressWatcher::problem).ifPresent(all::add);
@@ -298,7 +321,10 @@ public final class Parents implements Feature {
         return all;
     }
 
-    /** Tells the parents that this load balancer stops, waits until they send their requests elsewhere, and leaves. */
+    /**
+     * Tells the parents that this load balancer is stopping. Then waits until they send their requests elsewhere, and
+     * leaves their cluster.
+     */
     @Override
     public void leave() {
         Membership joined = membership;
@@ -316,7 +342,8 @@ public final class Parents implements Feature {
                 })
                 .leave();
         try {
-            // Its tunnels stay open for the last requests.
+            // Wait for the parents to stop sending requests. The tunnels stay open meanwhile, so that requests in
+            // flight can finish.
             drains.awaitLeave(GOODBYE, () -> false);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -324,7 +351,7 @@ public final class Parents implements Feature {
         release();
     }
 
-    /** Leaves the parents' cluster. Their ports and tunnels stay open for the last requests. Idempotent. */
+    /** Leaves the parents' cluster. The parent ports and tunnels stay open for the remaining requests. Idempotent. */
     @Override
     public void release() {
         synchronized (this) {
@@ -339,7 +366,7 @@ public final class Parents implements Feature {
     @Override
     public void close() {
         release();
-        // The end of a response may still be on its way.
+        // Drain first, because the end of a response may still be in transit.
         tunnels.ifPresent(OutboundTunnels::drain);
         tunnels.ifPresent(OutboundTunnels::close);
     }

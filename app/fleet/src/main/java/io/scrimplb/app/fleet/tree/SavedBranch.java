@@ -10,10 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a child keeps on disk, so that its parents are served as before right after a restart.
+ * The state that a child saves to disk, so that it can serve its parents immediately after a restart.
  *
- * @param parents their addresses
- * @param ports where they reach each version of each application
+ * @param parents the parents' addresses
+ * @param ports the port allocated to each application version
  */
 public record SavedBranch(Set<InetAddress> parents, Map<ParentPorts.Key, Integer> ports) {
 
@@ -23,9 +23,9 @@ public record SavedBranch(Set<InetAddress> parents, Map<ParentPorts.Key, Integer
     private static final String PARENT = "parent ";
 
     /**
-     * Leaves out lines that it cannot read.
+     * Parses the file, skipping malformed lines.
      *
-     * @param cluster identifies the parents; the addresses of other parents are not used
+     * @param cluster identifies the parents' cluster. Addresses saved for a different cluster are ignored
      */
     public static SavedBranch parse(String text, String cluster) {
         Set<InetAddress> parents = new HashSet<>();
@@ -42,7 +42,7 @@ public record SavedBranch(Set<InetAddress> parents, Map<ParentPorts.Key, Integer
         return new SavedBranch(parents, ports);
     }
 
-    /** The content of the file. */
+    /** Returns the contents of the state file. */
     public String text(String cluster) {
         StringBuilder text = new StringBuilder(cluster).append('\n');
         parents.forEach(

@@ -1,10 +1,11 @@
 /**
- * Trees of load balancers, from the side of a child. To its parents a child is a backend: it joins their cluster and announces
- * what it serves ({@link io.scrimplb.app.fleet.tree.BranchAnnouncement}). Each version of each application gets a port of its own
- * ({@link io.scrimplb.app.fleet.tree.ParentPorts}), so a parent chooses the version and judges each application by itself, as it
- * does with backends. Only parents may connect there ({@link io.scrimplb.app.fleet.tree.ParentAddresses}).
+ * Implements the child's side of a load balancer tree. A child appears to its parents as a backend: it joins their
+ * cluster and announces the applications that it serves ({@link io.scrimplb.app.fleet.tree.BranchAnnouncement}). Each
+ * application version gets its own port ({@link io.scrimplb.app.fleet.tree.ParentPorts}), so a parent can choose the
+ * version and track each application's health separately, as it does for backends. Only parents may connect to these
+ * ports ({@link io.scrimplb.app.fleet.tree.ParentAddresses}).
  *
- * <p>The side of the parent is in the registry. {@link io.scrimplb.app.fleet.tree.Parents} is the feature.
+ * <p>The entry point is {@link io.scrimplb.app.fleet.tree.Parents}. The parent's side is implemented in the registry.
  */
 @NullMarked
 package io.scrimplb.app.fleet.tree;

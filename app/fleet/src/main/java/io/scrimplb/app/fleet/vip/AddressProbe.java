@@ -12,14 +12,21 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the network of an interface whether another host has the virtual IP. Not thread-safe. */
+/** Probes the local network to detect whether another host is using the virtual IP. Not thread-safe. */
 final class AddressProbe {
-    /** A kernel on the same segment answers within a millisecond. The time adds to that of a takeover. */
+    /**
+     * How long to wait for a reply. A host on the same segment replies within a millisecond, and this wait delays every
+     * takeover.
+     */
     private static final Duration WAIT = Duration.ofMillis(150);
 
     private static final Duration LONGEST = Duration.ofSeconds(10);
 
-    /** More than the address of a killed holder can answer. */
+    /**
+     * If another host answers more than this many probes for the virtual IP, an address conflict is reported. A host
+     * whose load balancer was killed also answers for a short time, but its kernel drops the address before this count
+     * is reached.
+     */
     private static final int LASTING_ANSWERS = 12;
 
     private static final Logger log = LoggerFactory.getLogger(AddressProbe.class);
@@ -32,9 +39,9 @@ final class AddressProbe {
     private long answers;
 
     /**
-     * @param addresses they move together, so one of them stands for all
-     * @param prober waits for the answers
-     * @param owner the thread of the election, and of all calls
+     * @param addresses the virtual addresses. They move together, so only one is probed
+     * @param prober runs the blocking probes
+     * @param owner the election's thread, on which all methods must be called
      */
     AddressProbe(List<Address> addresses, String device, Executor prober, Executor owner) {
         this.prober = prober;
@@ -64,7 +71,7 @@ final class AddressProbe {
         }
     }
 
-    /** Whether another host has kept this one from taking the address for some seconds. */
+    /** Returns whether another host has been answering probes for several seconds, preventing a takeover. */
     boolean keepsBeingAnswered() {
         return answers > LASTING_ANSWERS;
     }
@@ -73,18 +80,23 @@ final class AddressProbe {
         try {
             return address instanceof Inet4Address ? arp() : solicit();
         } catch (IOException e) {
-            // Two holders are better than none.
+            // The probe could not be run. Assume that the virtual IP is free, because having it on two hosts is better
+            // than having it on none.
             log.warn("cannot find out whether another host has {}: {}", address.getHostAddress(), e.getMessage());
             return false;
         }
     }
 
-    /** An ARP probe (RFC 5227, 2.1.1). It has no sender address, so neither routes nor IP filters affect it. */
+    /**
+     * Sends an ARP probe (RFC 5227, 2.1.1) and returns whether it was answered. The probe has no sender address, so
+     * routes and IP filters do not affect it.
+     */
     private boolean arp() throws IOException {
         List<String> command = List.of("arping", "-q", "-D", "-c", "1", "-I", device, address.getHostAddress());
         int status = Program.start(command).stopAfter(WAIT);
         if (status > 1) {
-            // On a busy machine, it may not even have started. By itself, it ends after a second.
+            // arping gave no result, perhaps because a busy machine started it too slowly. Run it again, and allow it
+            // the full second that it needs to finish.
             status = Program.start(command).stopAfter(LONGEST);
         }
         if (status > 1) {
@@ -93,7 +105,7 @@ final class AddressProbe {
         return status == 1;
     }
 
-    /** Lets the kernel send a neighbour solicitation (RFC 4861, 7.2.2). */
+    /** Makes the kernel send a neighbor solicitation (RFC 4861, 7.2.2), and returns whether it was answered. */
     private boolean solicit() throws IOException {
         String entry = address.getHostAddress() + " dev " + device;
         neighbours("flush to " + entry);

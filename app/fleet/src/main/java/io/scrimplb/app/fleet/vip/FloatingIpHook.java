@@ -49,7 +49,10 @@ final class FloatingIpHook {
         }
     }
 
-    /** Does not block. A call replaces one that has not begun, so calls do not pile up behind a slow one, and the last one is right. */
+    /**
+     * Schedules a run of the operator's hook program, which takes or releases the address. Does not block. If a run is
+     * already waiting to start, this one replaces it, so runs cannot pile up behind a slow hook.
+     */
     synchronized void call(boolean take) {
         wanted = take;
         if (!due) {
@@ -58,7 +61,9 @@ final class FloatingIpHook {
         }
     }
 
-    /** Whether a call may still move the address here. */
+    /**
+     * Returns whether a {@code take} call is running or pending, and may therefore still move the address to this host.
+     */
     synchronized boolean isTaking() {
         return runsTake || (due && wanted);
     }

@@ -7,13 +7,19 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Passes the holder's last advertisement to the process that replaces it. */
+/**
+ * A file for handing the virtual IP to a new process on the same host. The old process writes its last advertised state
+ * to the file, and the new process reads it.
+ */
 record HandoverFile(Path path) {
     void write(VipAdvertisement last) throws IOException {
         Files.writeString(path, VipAdvertisement.CODEC.encoder().apply(last));
     }
 
-    /** Reads and removes the file. Empty if there is none, or if the other load balancers no longer wait for this process. */
+    /**
+     * Reads and deletes the virtual IP state left by the previous process. Returns empty if the file is missing, or is
+     * so old that another load balancer may have taken over the address.
+     */
     Optional<VipAdvertisement> take() throws IOException {
         if (!Files.exists(path)) {
             return Optional.empty();

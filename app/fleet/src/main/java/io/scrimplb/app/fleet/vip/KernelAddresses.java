@@ -17,14 +17,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts addresses on a network interface of Linux, with the programs {@code ip} and {@code arping}. All methods block briefly. Not
+ * Assigns addresses to a Linux network interface using {@code ip} and {@code arping}. All methods block briefly. Not
  * thread-safe, except for {@link #sendArp}.
  *
- * <p>Each address has a short lifetime and is renewed. So the kernel itself removes it if this process is killed or hangs.
+ * <p>Each address has a short lifetime and is renewed continually, so the kernel removes it if this process is killed
+ * or hangs.
  */
 final class KernelAddresses {
     private static final long LIFETIME_SECONDS = 2;
-    /** An address that lives longer is not one of ours. */
+    /** An address with a longer lifetime than this was not added by this program. */
     private static final long MAX_OWN_SECONDS = 30;
 
     private static final Duration LONGEST = Duration.ofSeconds(10);
@@ -32,9 +33,12 @@ final class KernelAddresses {
 
     private final List<Address> addresses;
     private final String device;
-    /** IPv6 addresses whose network is reached by another address of the interface. */
+    /** The IPv6 addresses whose network already has a route through another address on the interface. */
     private final Set<Address> routed = new HashSet<>();
-    /** One {@code ip} that reads all renewals, because starting a program twice a second is expensive. */
+    /**
+     * A long-running {@code ip -batch} process that extends the addresses' lifetime. That happens twice a second, so
+     * starting a new process each time would be expensive.
+     */
     private @Nullable Program renewals;
 
     KernelAddresses(List<Address> addresses, String device) {
@@ -42,7 +46,10 @@ final class KernelAddresses {
         this.device = device;
     }
 
-    /** Finds what is missing now, rather than when the other load balancer has failed. The message says what to do. */
+    /**
+     * Verifies that this host can take the addresses, so that problems are found before a failover. The exception
+     * message explains the fix.
+     */
     void check() throws IOException {
         for (Address address : addresses) {
             String shown = tool("iproute2", "ip", "-oneline", "address", "show", "to", ip(address));
@@ -59,7 +66,7 @@ final class KernelAddresses {
             }
         }
         try {
-            // Changes nothing, but needs the same right as adding an address.
+            // Test for permission to add addresses by running a no-op command that needs the same privilege.
             Program.run(List.of("ip", "link", "set", "dev", device), LONGEST);
         } catch (IOException e) {
             throw new IOException(
@@ -77,8 +84,8 @@ final class KernelAddresses {
     }
 
     /**
-     * Makes the kernel advertise each new address at once. The search for duplicates would take up to 2 s before that, and would fail while
-     * the old holder still has the address.
+     * Makes the kernel advertise each new IPv6 address immediately. Duplicate address detection is disabled, because it
+     * takes up to 2 s and would fail while the old holder still has the address.
      */
     private void enableAdvertisements() throws IOException {
         set(device, "ndisc_notify", "1");
@@ -88,7 +95,7 @@ final class KernelAddresses {
 
     private static void set(String scope, String key, String value) throws IOException {
         Path setting = Path.of("/proc/sys/net/ipv6/conf", scope, key);
-        // Buffered, because these files end after the first read.
+        // Use a buffered reader, because these /proc files return EOF after the first read.
         try (BufferedReader present = Files.newBufferedReader(setting)) {
             if (!value.equals(present.readLine())) {
                 Files.writeString(setting, value);
@@ -101,14 +108,14 @@ final class KernelAddresses {
         }
     }
 
-    /** Whether the interface is up and has a carrier. */
+    /** Returns whether the interface is up and has a carrier. */
     boolean hasLink() {
         try {
             NetworkInterface found = NetworkInterface.getByName(device);
             if (found != null) {
                 return found.isUp();
             }
-            // Java does not know an interface that has no address.
+            // Fall back to sysfs, because Java does not list interfaces that have no address.
             String state = Files.readString(Path.of("/sys/class/net", device, "operstate"));
             return Set.of("up", "unknown").contains(state.strip());
         } catch (IOException e) {
@@ -120,7 +127,7 @@ final class KernelAddresses {
         addFor(LIFETIME_SECONDS);
     }
 
-    /** Adds the addresses, or changes their lifetime. They are there when this returns. */
+    /** Adds the addresses or updates their lifetime. They are assigned by the time this method returns. */
     void addFor(long seconds) throws IOException {
         stopRenewing();
         findRoutes();
@@ -131,7 +138,13 @@ final class KernelAddresses {
         ip.finish(LONGEST);
     }
 
-    /** Virtual IPs are deprecated, so they do not count as other addresses. */
+    /**
+     * Finds the virtual IPv6 addresses for which the interface already has a regular address in the same network, and
+     * thus a route.
+     *
+     * <p>Virtual IPs are added with the kernel's "deprecated" flag, so the {@code -deprecated} filter leaves only
+     * regular addresses.
+     */
     private void findRoutes() throws IOException {
         routed.clear();
         for (Address address : addresses) {
@@ -143,11 +156,11 @@ final class KernelAddresses {
         }
     }
 
-    /** Call it at least once a second. */
+    /** Extends the lifetime of the addresses. Must be called at least once per second. */
     void renew() throws IOException {
         Program ip = renewals;
         if (ip != null && !ip.isAlive()) {
-            // It ends at its first error, and this throws that error.
+            // The "ip" program exits on its first error. Call finish() to throw that error.
             renewals = null;
             ip.finish(LONGEST);
             ip = null;
@@ -162,7 +175,10 @@ final class KernelAddresses {
         }
     }
 
-    /** Sends neighbour advertisements (RFC 4861, 7.2.6). The kernel does that only for an address that is new and lacks {@code nodad}. */
+    /**
+     * Sends neighbor advertisements (RFC 4861, 7.2.6) by re-adding the addresses. The kernel advertises only new
+     * addresses that lack {@code nodad}.
+     */
     void advertise() throws IOException {
         renew();
         Program ip = renewals;
@@ -189,12 +205,13 @@ final class KernelAddresses {
             try {
                 Program.run(List.of(("ip " + delete(address)).split(" ", -1)), LONGEST);
             } catch (IOException e) {
-                // It has expired already, or will in two seconds.
+                // Ignore the failure. The address is no longer being renewed, so the kernel removes it within two
+                // seconds anyway.
             }
         }
     }
 
-    /** Waits for the last renewal, which must not overtake the next command. */
+    /** Stops the renewal process and waits for it, so that a late renewal cannot override the next command. */
     private void stopRenewing() {
         Program ip = renewals;
         renewals = null;
@@ -203,7 +220,7 @@ final class KernelAddresses {
                 ip.finish(LONGEST);
             }
         } catch (IOException e) {
-            // The next command meets the same fault, if it matters.
+            // If the error matters, the next command will report it too.
         }
     }
 
@@ -212,9 +229,9 @@ final class KernelAddresses {
     }
 
     private String replace(Address address, long seconds) {
-        // IPv6: usable at once, never the sender of this host's own connections, and without a route if the host has
-        // one,
-        // because that would expire too.
+        // For IPv6, "nodad" makes the address usable immediately, and "preferred_lft 0" keeps it from being the source
+        // of outgoing connections. If the host already has a route to the network, "noprefixroute" prevents that route
+        // from expiring together with the virtual IP.
         return "address replace " + address + " dev " + device + " valid_lft " + seconds
                 + (isIpv6(address) ? " preferred_lft 0 nodad" : " preferred_lft " + seconds)
                 + (routed.contains(address) ? " noprefixroute" : "");

@@ -5,15 +5,16 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.peers.Codec;
 
 /**
- * The state that a load balancer sends to those with the same virtual IP, four times a second, as in VRRP. The {@link HandoverFile} has the
- * same JSON, so its fields must keep their names.
+ * The state that load balancers with the same virtual IP send to each other, as in VRRP. It is sent four times a
+ * second. Do not rename the fields, because the {@link HandoverFile} stores the same JSON.
  *
- * @param address the first of the shared addresses, which names the group
- * @param fit whether it can serve at the address
- * @param use of the address at the sender, if it holds it
- * @param replaced whether a new process on the same host is about to take the sender's place
- * @param taking whether a hook of the sender may still move the address there, even if the sender has given it up
- * @param claims how often the sender has taken or announced the address. A change tells the holder that the clients may have been redirected
+ * @param address the first of the shared addresses, which identifies the group
+ * @param fit whether the sender is able to serve clients at the address
+ * @param use how much clients have used the address, if the sender holds it
+ * @param replaced whether a new process on the same host is about to replace the sender
+ * @param taking whether the sender has an unfinished call to the hook program that moves the address to its host
+ * @param claims how many times the sender has taken or announced the address. Each increase may have drawn traffic away
+ *     from the current holder
  */
 record VipAdvertisement(
         String address,
@@ -27,10 +28,12 @@ record VipAdvertisement(
     static final Codec<VipAdvertisement> CODEC = Codec.of(VipAdvertisement.class);
 
     /**
-     * What decides between two holders: the one with the greater use would break more connections by letting go.
+     * How much clients have used the virtual IP on one load balancer. If two load balancers have the address at once,
+     * the one with more usage keeps it, so that fewer connections break.
      *
-     * @param bytes from clients, since the takeover or since another load balancer fell silent
-     * @param millis since the takeover
+     * @param bytes bytes received from clients since this load balancer took the address, or since another load
+     *     balancer stopped sending advertisements
+     * @param millis time since this load balancer took the address
      */
     record Use(long bytes, long millis) implements Comparable<Use> {
         static final Use NONE = new Use(0, 0);

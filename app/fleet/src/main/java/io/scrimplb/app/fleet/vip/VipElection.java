@@ -16,57 +16,90 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Decides whether this load balancer holds the virtual IP. No I/O and no clock; times are those of {@link System#nanoTime}. Not
- * thread-safe.
+ * Decides whether this load balancer should have the virtual IP. Performs no I/O and reads no clock; times are {@link
+ * System#nanoTime} values. Not thread-safe.
  *
- * <p>As in VRRP without preemption (RFC 9568), the fit member with the highest priority takes the address if no fit holder advertises it. A
- * silent holder may only be cut off from the cluster, so the address is taken from it only when nobody answers a probe on the clients'
- * network. Of two holders, the one that the clients have used keeps it.
+ * <p>Members regularly send each other their state in advertisements. The member that has the address is the
+ * <em>holder</em>, and a member that can serve traffic is <em>fit</em>. The rules extend VRRP without preemption (RFC
+ * 9568):
  *
- * <p>An unfit holder keeps the address while nobody else can serve. If it cannot hear all others, it offers the address now and then: it
- * lets go, so that their probes find it free, and takes it back if none of them wants it. An unfit standby takes the address of a
- * holder that has fallen silent, if probes show that nobody else does. It may still serve static applications and error pages.
+ * <ul>
+ * <li>If no fit holder is advertising, the fit member with the highest priority takes the address.
+ * <li>A holder that has stopped advertising may still be serving clients. Its address is taken over only if it also
+ * fails to answer probes on the client network.
+ * <li>If there are two holders, the one that clients have been using keeps the address.
+ * <li>An unfit holder keeps the address while it knows of no fit member. In case an unreachable member is fit, the
+ * holder periodically releases the address (an <em>offer</em>), and takes it back if nobody else does.
+ * <li>As a last resort, an unfit member takes an address that stays free after its holder has disappeared. It can at
+ * least serve static applications and error pages.
+ * </ul>
  */
 final class VipElection {
     static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** Six advertisements. Leaves half of the promised 3 s for moving the address. */
+    /**
+     * A member is considered silent after six missed advertisements. This leaves half of the promised 3 s failover time
+     * for moving the address.
+     */
     static final long SILENCE_NANOS = 6 * TICK_NANOS;
 
-    /** How long a process that is replaced keeps the address for the next one. */
+    /** How long the address stays reserved for a successor process on the same host. */
     static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-    /** The time limit of a hook. */
+    /** Time limit for the operator's hook program, which moves a floating IP at the hosting provider. */
     static final long LONGEST_HOOK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Between two offers of an unfit holder. */
+    /**
+     * How often a member that has the virtual IP but cannot serve traffic briefly releases the address. This gives
+     * members that it cannot reach a chance to take over.
+     */
     private static final long OFFER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-    /** Unanswered probes that show a free address. One is enough just after the holder has fallen silent; it may have been lost later. */
+    /**
+     * Number of unanswered network probes after which the virtual IP is considered free. Several are needed because a
+     * probe may be lost. A single probe is enough if the address's previous holder has only just stopped sending
+     * advertisements.
+     */
     private static final int SILENT_PROBES = 3;
 
-    /** The same for an unfit standby. It takes longer than an offer, and than the takeover by a fit one that is not heard here. */
+    /**
+     * Number of unanswered network probes before a member that cannot serve traffic takes the virtual IP as a last
+     * resort. The number is high, to give any better-suited member time to take the address first.
+     */
     private static final int LAST_RESORT_PROBES = 12;
 
     /**
-     * Seconds after a member has fallen silent at which the holder announces the address again. That member may have taken it without
-     * being able to serve, and cannot give it back.
+     * When the holder of the virtual IP announces it to the network again, in seconds after losing contact with another
+     * member. That member may have taken the address and then failed. The announcements bring the client traffic back.
      */
     private static final List<Integer> REMINDERS = List.of(5, 15, 30);
 
     private static final long REPEAT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** How long an announcement is repeated. After a longer outage, the neighbours' caches expire by themselves. */
+    /**
+     * How long a member keeps repeating its announcement of the virtual IP, in case a network outage has swallowed it.
+     * Longer outages need no repeats, because the neighbors' address caches expire by then.
+     */
     private static final long REPEAT_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     enum Step {
         NONE,
         TAKE,
-        /** Takes it back after an offer, and tells nobody: the network knows this host, or a holder that is better. */
+        /**
+         * Take the virtual IP back without announcing it to the network.
+         *
+         * <p>This member cannot serve traffic, and had released the address to let an unreachable member take over. If
+         * that member did, an announcement would take the traffic away from it.
+         */
         RESUME,
-        /** The network may have heard of another holder meanwhile. */
+        /**
+         * Announce the virtual IP again, because the network may have started sending its traffic to another member.
+         */
         ANNOUNCE,
-        /** Repeats an announcement that the clients' network may have lost. Hooks are not called, because they report failure. */
+        /**
+         * Repeat the ARP or neighbor announcement of the virtual IP, in case the packet was lost. This step does not
+         * run the operator's hook program.
+         */
         REPEAT,
         RELEASE
     }
@@ -79,7 +112,7 @@ final class VipElection {
     private final boolean probes;
     private final LongSupplier clientBytes;
     private final BooleanSupplier missesOthers;
-    /** Addresses of the members that have fallen silent. */
+    /** The cluster addresses of the members whose advertisements have stopped arriving. */
     private final Set<InetSocketAddress> missing = new HashSet<>();
 
     private final Queue<Long> reminders = new ArrayDeque<>();
@@ -88,12 +121,12 @@ final class VipElection {
     private int claims;
     private Use use = Use.NONE;
     private long countedBytes;
-    /** Whether it held the address when a member last fell silent. */
+    /** Whether this member had the virtual IP the last time that another member's advertisements stopped arriving. */
     private boolean incumbent;
 
     private boolean offered;
 
-    /** Whether the last holder that was heard has fallen silent. */
+    /** Whether advertisements have stopped arriving from the member that last had the virtual IP. */
     private boolean orphaned;
 
     private long nextOffer;
@@ -101,7 +134,10 @@ final class VipElection {
     private int silentProbes;
     private long holderHeard;
     private boolean contested;
-    /** When the hook of a member that has fallen silent has ended at the latest. It can outlive its process. */
+    /**
+     * When to announce the virtual IP again after another member has disappeared while running its hook program. That
+     * program may keep running and move the address away from this host. By this time it must have finished.
+     */
     private OptionalLong strayHookEnds = OptionalLong.empty();
 
     private long nextRepeat;
@@ -110,9 +146,9 @@ final class VipElection {
     private long tickedNanos;
 
     /**
-     * @param probes whether the caller can ask the network for the address; see {@link #wantsProbe}
-     * @param clientBytes all that clients have sent to this load balancer
-     * @param missesOthers whether a known load balancer has vanished from the cluster without stopping
+     * @param probes whether the caller can probe the network for the address; see {@link #wantsProbe}
+     * @param clientBytes the total number of bytes received from clients
+     * @param missesOthers whether a known load balancer has disappeared from the cluster without a clean shutdown
      */
     VipElection(String address, int priority, boolean probes, LongSupplier clientBytes, BooleanSupplier missesOthers) {
         this.missesOthers = missesOthers;
@@ -122,14 +158,19 @@ final class VipElection {
         this.priority = priority;
     }
 
-    /** Begins to listen for a holder. Call it before the first tick. */
+    /**
+     * Starts the initial waiting period, in which this member listens for another member that already has the virtual
+     * IP. Must be called before the first tick.
+     */
     void start(long now) {
         listenUntil = now + SILENCE_NANOS;
         holderHeard = now - 3 * SILENCE_NANOS;
         tickedNanos = now;
     }
 
-    /** Holds the address from the start, as the process before this one did. */
+    /**
+     * Starts with the virtual IP already assigned to this member, taking over from the previous process on this host.
+     */
     void inherit(Use inherited, long now) {
         tickedNanos = now;
         holds = true;
@@ -137,7 +178,10 @@ final class VipElection {
         nextOffer = now;
     }
 
-    /** Takes nothing for a moment, because a member that has just appeared may be the holder. */
+    /**
+     * Postpones any takeover of the virtual IP for a moment, so that a member that already has the address has time to
+     * say so.
+     */
     void listen(long now) {
         if (listenUntil - now < SILENCE_NANOS / 2) {
             listenUntil = now + SILENCE_NANOS / 2;
@@ -159,26 +203,29 @@ final class VipElection {
             offered = false;
             orphaned = false;
         }
-        // One that was not heard may have held the address, and given it up before it could say so.
+        // Announce the virtual IP again if the sender has just become reachable. While unreachable, it may have taken
+        // and released the address, leaving the network pointing at its host.
         contested |= before == null
                 || (before.advertisement().holds() && before.advertisement().fit() && !advertisement.holds());
-        // The sender has claimed the address since its last advertisement, even if it has released it again.
+        // Also announce the virtual IP again if the sender took it between its last two advertisements, even if the
+        // sender has since released it.
         contested |= before != null && before.advertisement().claims() != advertisement.claims();
-        // The provider follows the call that ends last.
+        // Announce the virtual IP again when the sender's hook program has finished, because the hosting provider gives
+        // the address to the member whose hook finishes last.
         contested |= before != null && before.advertisement().taking() && !advertisement.taking();
     }
 
-    /** Whether a member shares the address and sends advertisements. */
+    /** Returns whether the member is sending advertisements for this address. */
     boolean knows(String id) {
         return others.containsKey(id);
     }
 
-    /** Whether another member could take the address. */
+    /** Returns whether another member is able to take over the address. */
     boolean hasSuccessor() {
         return others.values().stream().anyMatch(each -> each.advertisement().fit());
     }
 
-    /** Whether the caller should ask the network for the address, and pass the result to {@link #probed}. */
+    /** Returns whether the caller should probe the network for the address and pass the result to {@link #probed}. */
     boolean wantsProbe() {
         return probing;
     }
@@ -189,9 +236,9 @@ final class VipElection {
     }
 
     /**
-     * Call it at least every {@link #TICK_NANOS}.
+     * Advances the election and returns the action to take. Must be called at least every {@link #TICK_NANOS}.
      *
-     * @param draining whether it still serves its open connections, although it is not fit
+     * @param draining whether this member is shutting down but still serving its open connections
      */
     Step tick(String self, boolean canServe, boolean draining, long now) {
         long pause = now - tickedNanos;
@@ -199,7 +246,7 @@ final class VipElection {
         fit = canServe;
         measureUse(pause);
         if (pause > SILENCE_NANOS / 2) {
-            // This process stood still, so the silence of the others means nothing.
+            // This process was paused, so missing advertisements do not mean that the other members have failed.
             listen(now);
             if (holds && pause > SILENCE_NANOS && hasSuccessor()) {
                 holds = false;
@@ -223,13 +270,20 @@ final class VipElection {
         return step;
     }
 
-    /** Only an undisputed holder repeats itself. A member that cannot be heard may be serving the clients. */
+    /**
+     * Returns whether it is time to repeat the announcement of the virtual IP. It is repeated only if all other members
+     * are reachable and none of them has the address. An unreachable member may be serving the clients, and an
+     * announcement would take its traffic away.
+     */
     private boolean isRepeatDue(long now) {
         boolean undisputed = holds && fit && !others.isEmpty() && missing.isEmpty() && !hearsHolder();
         return undisputed && now - nextRepeat >= 0 && repeatUntil - nextRepeat > 0;
     }
 
-    /** The figures stand still during a conflict, so that both holders compare the same ones. */
+    /**
+     * Updates how much clients have used the virtual IP on this member. If two members have the address at once, these
+     * figures decide which one keeps it. They are frozen in that case, so that both members compare the same values.
+     */
     private void measureUse(long nanos) {
         long total = clientBytes.getAsLong();
         if (holds && !hearsHolder()) {
@@ -243,7 +297,8 @@ final class VipElection {
     }
 
     private boolean isReminderDue(long now) {
-        // One that took the address and has seen no client may be the one that is cut off.
+        // Announce the virtual IP again only if this member had it before losing contact with a peer, or has received
+        // client traffic since. Otherwise this member may be the one that is cut off.
         return reminders.removeIf(due -> now - due >= 0) && fit && !missing.isEmpty() && (incumbent || use.bytes() > 0);
     }
 
@@ -263,14 +318,19 @@ final class VipElection {
     }
 
     private Step claim(String self, boolean draining, long now) {
-        // Only while a holder that is alive after all would still take the clients back.
+        // As a last resort, take the virtual IP even though this member cannot serve traffic. Allow this only shortly
+        // after the holder has disappeared. During that period, a holder that is still alive keeps announcing the
+        // address (see REMINDERS), which would undo a mistaken takeover.
         boolean lastResort = orphaned && !fit && !draining && probes && !reminders.isEmpty();
-        // An offer ends early when its reason is gone.
+        // Check whether this member is first in line for the virtual IP. Skip the usual waiting period if it released
+        // the address only because it could not serve traffic, and has now recovered.
         boolean first = (fit || offered || lastResort)
                 && (now - listenUntil >= 0 || (fit && offered))
                 && others.values().stream().noneMatch(each -> goesFirst(each, self));
         int needed = lastResort ? LAST_RESORT_PROBES : now - holderHeard < 2 * SILENCE_NANOS ? 1 : SILENT_PROBES;
-        // A holder that is heard here is unfit. It answers until this one has the address.
+        // Probe the network to check that the virtual IP is free. Skip this when taking over from a member that reports
+        // that it has the address but cannot serve traffic. That member would answer every probe and so block the
+        // takeover forever.
         probing = first && probes && !hearsHolder() && silentProbes < needed;
         silentProbes = probing ? silentProbes : 0;
         if (!first || probing) {

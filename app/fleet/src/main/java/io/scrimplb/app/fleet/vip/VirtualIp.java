@@ -35,8 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shares addresses with the load balancers that have the same ones in their configuration. Thread-safe: one thread owns the election and
- * the interface. The hook and {@code arping} have threads of their own, because they are slow.
+ * Shares virtual IP addresses with the other load balancers that are configured with the same addresses. Thread-safe:
+ * one thread owns the election and the network interface. The hook and {@code arping} run on separate threads, because
+ * they are slow.
  */
 public final class VirtualIp implements Feature {
     public static final Descriptor VIRTUAL_IP_HELD = new Descriptor(
@@ -45,15 +46,28 @@ public final class VirtualIp implements Feature {
 
     private static final Logger log = LoggerFactory.getLogger(VirtualIp.class);
 
-    /** Load balancers that are not known to share the address get only every fourth advertisement. */
+    /**
+     * Every fourth advertisement is sent to all load balancers. The rest go only to the load balancers that are known
+     * to share the virtual IP.
+     */
     private static final int TICKS_PER_BROADCAST = 4;
 
     private static final int TICKS_PER_RENEWAL = 2;
-    /** Ticks after a takeover. A later one could come from a host that was cut off and has just returned. */
+    /**
+     * When to announce the virtual IP to the network, in ticks after taking it.
+     *
+     * <p>Keep this period short. A host that is cut off from the network takes the address by mistake. If it were still
+     * announcing when it reconnects, it would draw clients away from the rightful holder.
+     */
     private static final Set<Long> ANNOUNCEMENTS = Set.of(0L, 4L);
-    /** After a failure, another load balancer gets its chance for this long. Then this one tries again. */
+    /**
+     * How long to back off after a failure, so that another load balancer can take the address before this one retries.
+     */
     static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** How long a load balancer looks for its cluster, and so for the holder, before it acts alone. */
+    /**
+     * How long a starting load balancer searches for its cluster before it may take the virtual IP on its own. The wait
+     * lets it discover whether another member already has the address.
+     */
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long HANDOVER_SECONDS = 3;
@@ -76,14 +90,14 @@ public final class VirtualIp implements Feature {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
 
-    // Only for the worker.
+    // Accessed only on the worker thread.
     private final VipElection election;
     private Optional<PeerView> view = Optional.empty();
     private boolean newcomer;
     private long startedNanos;
     private long ticks;
     private long ticksSinceTakeover = Integer.MAX_VALUE;
-    /** Whether the process before this one still serves at the address. */
+    /** Whether the previous process on this host is still serving traffic on the address. */
     private boolean inheriting;
 
     private volatile boolean holds;
@@ -92,10 +106,10 @@ public final class VirtualIp implements Feature {
     private volatile boolean backingOff;
 
     /**
-     * @param ready whether this load balancer can serve at the address
-     * @param added runs when the interface has got the address, before the network is told
-     * @param traffic of the clients, which decides between two holders
-     * @param state directory in which a process leaves the address to the one that replaces it
+     * @param ready whether this load balancer can serve traffic on the address
+     * @param added called after the address is added to the interface and before it is announced
+     * @param traffic the client traffic counters, used to resolve a conflict between two holders
+     * @param state the directory for the file that hands the address over to a successor process
      */
     public VirtualIp(
             VirtualIpConfig config,
@@ -118,7 +132,8 @@ public final class VirtualIp implements Feature {
         this.hook = config.hook()
                 .map(program -> new FloatingIpHook(program, config.addresses(), hookWorker, this::hookEnded))
                 .orElse(null);
-        // The network of a cloud answers for every address.
+        // Do not probe whether the address is free if a hook program moves it at a cloud provider. Cloud networks
+        // answer probes for every address, so it would always appear to be in use.
         this.probe =
                 kernel == null || hook != null ? null : new AddressProbe(config.addresses(), device, arpWorker, worker);
         this.election = new VipElection(
@@ -133,7 +148,8 @@ public final class VirtualIp implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-        // A failed takeover stays listed while another load balancer has the address, long enough for an alert.
+        // Keep reporting a failed takeover long enough to trigger an alert, even if another load balancer has taken the
+        // address.
         context.addProblems(() -> problems.recent(Instant.now()));
         context.addProblems(obstacles);
         context.metrics().gauge(VIRTUAL_IP_HELD, () -> holds ? 1 : 0);
@@ -155,7 +171,8 @@ public final class VirtualIp implements Feature {
                 hook.check();
             }
         } catch (IOException e) {
-            // Not CONFIGURATION, after which systemd gives up: the interface may only be late.
+            // Fail with FAILED so that systemd restarts the process; it does not restart after a CONFIGURATION error.
+            // The network interface may simply not be up yet.
             throw new StartException(StartException.Kind.FAILED, "virtual-ip: " + e.getMessage());
         }
         worker.execute(() -> {
@@ -267,7 +284,7 @@ public final class VirtualIp implements Feature {
                     addresses.sendArp();
                 }
             } catch (IOException e) {
-                // It fails too if the address or the link has just gone.
+                // Ignore the failure if the address was just released or the link went down.
                 if (holds && addresses.hasLink()) {
                     failed(e);
                 }
@@ -322,7 +339,10 @@ public final class VirtualIp implements Feature {
                 advertisement);
     }
 
-    /** Lets another load balancer take the address, and waits up to 3 s for that. If none can, this one keeps it until {@link #close}. */
+    /**
+     * Offers the address to the other load balancers and waits up to 3 s for a takeover. If no load balancer can take
+     * it, the address is kept until {@link #close}.
+     */
     @Override
     public void leave() {
         leaving = true;
@@ -335,7 +355,10 @@ public final class VirtualIp implements Feature {
         }
     }
 
-    /** Ends, and leaves the address to the process that replaces this one. The others wait for that process. Blocks briefly. */
+    /**
+     * Stops this feature and hands the virtual IP over to the successor process. The other load balancers wait for that
+     * process instead of taking the address. Blocks briefly.
+     */
     @Override
     public void release() {
         end(() -> {
@@ -354,7 +377,7 @@ public final class VirtualIp implements Feature {
         });
     }
 
-    /** Removes the address, except after {@link #release}. Blocks briefly. Idempotent. */
+    /** Removes the virtual IP from this host, unless {@link #release} was called first. Blocks briefly. Idempotent. */
     @Override
     public void close() {
         end(() -> {
@@ -372,7 +395,10 @@ public final class VirtualIp implements Feature {
         }
     }
 
-    /** Closes a worker after a last task. Never interrupts it, because that would kill a program that is moving the address. */
+    /**
+     * Runs a final task on a worker and closes the worker. The worker is never interrupted, because that would kill any
+     * external program that is still moving the virtual IP.
+     */
     private void finish(Worker ending, Runnable last) {
         CountDownLatch done = new CountDownLatch(1);
         ending.execute(() -> {

@@ -21,7 +21,7 @@ public final class Backend implements RunningRole {
     private final BackendCore core;
     private final Features features;
 
-    /** Starts nothing. */
+    /** Assembles the features without starting them. */
     private Backend(BackendCore core) {
         this.core = core;
         for (FeatureModule module : ScrimpModules.ALL) {
@@ -30,7 +30,7 @@ public final class Backend implements RunningRole {
         this.features = core.assemble();
     }
 
-    /** Starts a backend inside another program. Commands do not find it by a Unix socket. */
+    /** Starts a backend embedded in another program. It has no Unix socket through which CLI commands could find it. */
     public static Backend start(LoadedConfig loaded) throws StartException {
         return start(loaded, Optional.empty());
     }
@@ -47,12 +47,12 @@ public final class Backend implements RunningRole {
         return backend;
     }
 
-    /** The bound admin address; empty if it is off. */
+    /** Returns the bound admin address, or empty if it is disabled. */
     public Optional<InetSocketAddress> adminAddress() {
         return core.admin().address();
     }
 
-    /** Applies only the applications of the configuration file. */
+    /** Reloads the applications from the configuration file. Other settings are not reloaded. */
     @Override
     public void reload() {
         core.reload();

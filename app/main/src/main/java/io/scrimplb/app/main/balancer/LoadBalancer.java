@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running load balancer: the {@link BalancerCore} with the features of all {@link ScrimpModules}. Thread-safe. It is ended once, by {@link
- * #drain} and {@link #close}.
+ * A running load balancer: the {@link BalancerCore} with the features of all {@link ScrimpModules}. To shut it down,
+ * call {@link #drain} and then {@link #close}, once each. Thread-safe.
  */
 public final class LoadBalancer implements RunningRole {
     private static final Logger log = LoggerFactory.getLogger(LoadBalancer.class);
@@ -44,7 +44,7 @@ public final class LoadBalancer implements RunningRole {
     private final ProxyEngine proxy;
     private final Features features;
 
-    /** Starts nothing. */
+    /** Assembles the features without starting them. */
     private LoadBalancer(BalancerCore core, Consumer<ProxyEngine> warmUp) {
         this.core = core;
         this.proxy = core.proxy();
@@ -66,8 +66,9 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * @param handedOver by the process that this one replaces. The load balancer closes the descriptors, also after a failure
-     * @param warmUp runs after the ports have opened, before the load balancer is ready
+     * @param handedOver the state received from the old process. The load balancer takes ownership of the file
+     *     descriptors in this state, and closes them even if startup fails
+     * @param warmUp runs after the ports are opened and before the load balancer becomes ready
      */
     public static LoadBalancer start(
             LoadedConfig loaded, ListenDefaults listen, HandoverState handedOver, Consumer<ProxyEngine> warmUp)
@@ -96,13 +97,13 @@ public final class LoadBalancer implements RunningRole {
         return balancer;
     }
 
-    /** Starts another one with the present configuration, after {@link #release}. */
+    /** Starts a new load balancer with the current configuration. Call this after {@link #release}. */
     public LoadBalancer startAgain(HandoverState handedOver) throws StartException {
         core.files().restore();
         return start(core.config().loaded(), core.listen(), handedOver, proxy -> {});
     }
 
-    /** The reasons why clients should not be sent here yet; empty if they can be. */
+    /** Returns the reasons why this load balancer is not ready for clients, or an empty list if it is ready. */
     public List<String> notReady() {
         List<String> reasons = core.readiness().notReady();
         return reasons.isEmpty()
@@ -112,7 +113,10 @@ public final class LoadBalancer implements RunningRole {
                 : reasons;
     }
 
-    /** As {@link MemberConditions#held}. */
+    /**
+     * Returns the applications that are being deployed, or are asleep with requests waiting; see {@link
+     * MemberConditions#held}.
+     */
     public Set<String> held() {
         return core.conditions().held();
     }
@@ -121,27 +125,30 @@ public final class LoadBalancer implements RunningRole {
         return proxy;
     }
 
-    /** The process before this one finishes its requests while it runs. A drain has to wait for those too. */
+    /**
+     * Records that this process has replaced an older one, which may still have requests in flight. No endpoint counts
+     * as fully drained until {@code runs} reports that the old process has exited.
+     */
     public void replaced(BooleanSupplier runs) {
         core.roster().replaced(runs, core.drainTime());
     }
 
-    /** This member's address in the cluster. */
+    /** Returns this member's address in the cluster. */
     public InetSocketAddress clusterAddress() {
         return core.cluster().address();
     }
 
-    /** The feature of a type, if a module has added one. */
+    /** Returns the feature of the given type, if a module has added it. */
     public <T> Optional<T> feature(Class<T> type) {
         return core.find(type);
     }
 
-    /** Bound addresses of the listeners, by name. */
+    /** Returns the bound address of each listener, keyed by name. */
     public Map<String, InetSocketAddress> listeners() {
         return proxy.boundListeners();
     }
 
-    /** The bound admin address; empty if it is off. */
+    /** Returns the bound admin address, or empty if it is disabled. */
     public Optional<InetSocketAddress> adminAddress() {
         return core.admin().address();
     }
@@ -156,19 +163,24 @@ public final class LoadBalancer implements RunningRole {
         core.reload();
     }
 
-    /** Reports unready, leaves the cluster, accepts nothing new, and waits for requests in flight up to the drain time. */
+    /**
+     * Reports not ready, leaves the cluster, stops accepting connections, and waits up to the drain timeout for
+     * requests in flight.
+     */
     @Override
     public boolean drain() {
         features.leave();
         if (features.isReleased()) {
             core.extensions().forEach(BalancerExtension::replaced);
         }
-        // The cluster is left, so such a request would wait for the whole drain time, and then be cut off.
+        // Stop holding requests that wait for a deployment or wake-up. This load balancer has left the cluster and will
+        // never learn that the application is back, so they would only delay the shutdown.
         proxy.members().abandonHolds();
         Duration limit = core.drainTime();
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
-        // The port of an only load balancer has to be open again soon.
+        // Tell the proxy whether this was the only load balancer. If so, nothing else serves clients until it is
+        // restarted, so the drain should finish quickly.
         boolean clean = proxy.drain(limit, core.cluster().wasOnlyBalancer());
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
@@ -180,8 +192,10 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Call it before {@link #release}, after which this load balancer can wake no application. If one sleeps, new connections wait for the
-     * next load balancer, at most as long as after a start. A request for such an application rarely comes on an open connection.
+     * Stops accepting connections if any application is asleep (stopped for being idle), so that the replacement
+     * process gets them. Call this before {@link #release}, after which this process can no longer wake applications.
+     *
+     * <p>New connections wait no longer than they would during a normal startup. Existing connections are still served.
      */
     public void leaveSleepersToNext() {
         if (proxy.members().hasSleepingApplication()) {
@@ -193,8 +207,8 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Leaves the cluster, and frees the ports and files that another process needs to start. Clients are served as before, with the
-     * last routes, until {@link #drain} or {@link #close}.
+     * Leaves the cluster and releases ports and files, so that another process can start. This process keeps serving
+     * clients on its last known routes until {@link #drain} or {@link #close} is called.
      */
     public void release() {
         features.release();

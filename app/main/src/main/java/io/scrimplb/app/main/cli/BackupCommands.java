@@ -33,7 +33,9 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp backup} and {@code scrimp restore}. They work on files, so they need no running process. */
 record BackupCommands(CommandContext context) {
-    /** Besides the configuration, the package keeps the variables of its services here. */
+    /**
+     * The directory in which the system package keeps the configuration and the environment variables of its services.
+     */
     private static final Path PACKAGE_CONFIGURATION = Path.of("/etc/scrimplb");
 
     CommandSpec backup() {
@@ -52,7 +54,8 @@ record BackupCommands(CommandContext context) {
             Path archive = Path.of(file.get().orElseThrow());
             LoadedConfig loaded = context.locate(flags);
             List<Path> paths = paths(loaded);
-            // A link belongs to the program that renews the certificate, and a file in its place would break that.
+            // Skip certificate files that are symlinks. Such links belong to the program that renews the certificate,
+            // and restoring them as regular files would break that program.
             Map<Boolean, List<Path>> certificates = loaded.config().loadBalancer().tls().certificates().stream()
                     .flatMap(one -> Stream.of(one.chain(), one.key()))
                     .distinct()

@@ -23,7 +23,7 @@ import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** {@code scrimp validate} and {@code scrimp config}. */
+/** Implements {@code scrimp validate} and {@code scrimp config}. */
 record ConfigCommands(CommandContext context) {
     CommandSpec validate() {
         CommandSpec spec = CommandSpecs.create(
@@ -123,7 +123,10 @@ record ConfigCommands(CommandContext context) {
         });
     }
 
-    /** Checks the file for the role that it names. Without a role, checks only the rules for both roles. */
+    /**
+     * Loads the file and validates it for the role that it specifies. If it has no role, only the rules common to both
+     * roles are checked.
+     */
     private LoadedConfig load(Optional<Path> named) throws Exception {
         LoadedConfig config = context.loader().load(new LoadRequest(named, Optional.empty(), Overrides.NONE));
         return config.config().role().isEmpty()

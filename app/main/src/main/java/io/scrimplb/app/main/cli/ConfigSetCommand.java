@@ -33,7 +33,10 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** {@code scrimp config set}, which the package also uses for the flags of {@code sudo scrimp lb} and {@code sudo scrimp backend}. */
+/**
+ * Implements {@code scrimp config set}. The system package also uses this command to save the flags of {@code sudo
+ * scrimp lb} and {@code sudo scrimp backend}.
+ */
 record ConfigSetCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
@@ -52,7 +55,7 @@ record ConfigSetCommand(CommandContext context) {
                 .withDocker()
                 .withNoDocker()
                 .withTunnel();
-        // For the upgrade from a package that kept the --app flags of its services.
+        // Used when upgrading from a package version that stored applications as --app flags of its services.
         OptionSpec formerApplications = OptionSpec.builder("--former-app")
                 .hidden(true)
                 .type(List.class)
@@ -111,8 +114,9 @@ record ConfigSetCommand(CommandContext context) {
     }
 
     /**
-     * Writes a file for each application, where {@code scrimp add} would write it. This cannot be left to that command, because the files must
-     * exist before the next process takes over. A flag is dropped if a file has already taken its place.
+     * Converts {@code --app} flags from an older installation to application files, like those that {@code scrimp add}
+     * creates. This runs during a package upgrade, before the new process starts. A flag is skipped if a file already
+     * defines its application.
      */
     private static void convert(List<ApplicationFlag> flags, LoadedConfig loaded, Role role)
             throws IOException, UneditableException {

@@ -60,7 +60,8 @@ final class DefaultRoleRunner implements RoleRunner {
 
     private static int run(LoadedConfig config, Role role, Member member) {
         try {
-            // Before the signals are caught, so that they end the wait for a load balancer.
+            // Complete the cluster settings, which may involve waiting for a load balancer. The signal handlers are not
+            // installed yet, so Ctrl-C still ends that wait.
             LoadedConfig complete = ClusterBootstrap.complete(config, role);
             return run(signals -> member.run(complete, signals));
         } catch (StartException e) {
@@ -69,7 +70,7 @@ final class DefaultRoleRunner implements RoleRunner {
     }
 
     private static int run(Run role) {
-        // Installed first, because a signal may come during the start.
+        // Install the handlers first, because a signal may arrive during startup.
         SignalLoop signals = SignalLoop.install();
         try {
             role.run(signals);

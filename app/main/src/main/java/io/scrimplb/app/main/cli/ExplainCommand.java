@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
-/** {@code scrimp explain}. */
+/** Implements {@code scrimp explain}, which shows how a request would be handled. */
 record ExplainCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

@@ -18,7 +18,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 
-/** Prints an explanation of the admin API for a terminal of 80 columns. */
+/** Formats the admin API's explain report for an 80-column terminal. */
 final class ExplainText {
     private static final int COLUMNS = 80;
     private static final int INDENT = 13;
@@ -53,7 +53,8 @@ final class ExplainText {
 
     private void printFilters(Request request, Owner owner) {
         for (Filter filter : request.filters()) {
-            // A listener's filters do not concern most requests, so they are shown only if they stop this request.
+            // Show all of the application's filters, but a listener's filters only if they stop this request. Listener
+            // filters are irrelevant to most requests.
             if (filter.of() == owner && (!filter.passes() || owner == Owner.APPLICATION)) {
                 line("filter", filter.name() + " " + filter.effect());
             }
@@ -138,7 +139,7 @@ final class ExplainText {
         wrapped(String.format(Locale.ROOT, "%-" + INDENT + "s", name), text);
     }
 
-    /** Breaks between words. Later lines begin under the text. */
+    /** Prints text with word wrapping, indenting continuation lines by the width of {@code start}. */
     private void wrapped(String start, String text) {
         StringBuilder line = new StringBuilder(start);
         boolean empty = true;

@@ -13,7 +13,7 @@ import java.net.HttpURLConnection;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp healthcheck}. */
+/** Implements {@code scrimp healthcheck}, which checks whether the local process is ready. */
 record HealthcheckCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
@@ -35,10 +35,13 @@ record HealthcheckCommand(CommandContext context) {
         return answers.stream().allMatch(Answer::ready) ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    /** @param line one line for the user */
+    /** @param line the message to print */
     private record Answer(boolean ready, String line) {}
 
-    /** The first reason in a 503, after a colon; else empty. */
+    /**
+     * For a 503 response, returns a colon followed by the first line of the body. For any other status, returns an
+     * empty string.
+     */
     private static String reason(AdminClient.Reply reply) {
         return reply.status() == HttpURLConnection.HTTP_UNAVAILABLE
                 ? reply.body()

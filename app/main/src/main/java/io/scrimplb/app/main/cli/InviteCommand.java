@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** {@code scrimp invite}. */
+/** Implements {@code scrimp invite}, which prints the command that adds a machine to the cluster. */
 record InviteCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** {@code scrimp jvm-options}. */
+/** Implements {@code scrimp jvm-options}, which prints the recommended JVM options for a role. */
 record JvmOptionsCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
@@ -67,7 +67,7 @@ record JvmOptionsCommand(CommandContext context) {
         };
     }
 
-    /** A backend needs the same memory everywhere. */
+    /** Returns the memory plan for a role. A backend's memory needs do not depend on its configuration. */
     private MemoryPlan plan(Role asked, ConfigFlags flags) throws ConfigException {
         if (asked == Role.BACKEND) {
             return MemoryPlan.ofThisMachine(asked, OptionalLong.empty());
@@ -78,7 +78,10 @@ record JvmOptionsCommand(CommandContext context) {
         return own.tls().http3() ? plan.withHttp3() : plan;
     }
 
-    /** A process starts without an archive too, so its options are printed in any case. */
+    /**
+     * Returns the options for the class data archive. A failure is only a warning, because the process can start
+     * without the archive.
+     */
     private List<String> archive(Path directory) throws InterruptedException {
         Path jar = Path.of(System.getProperty("java.class.path", ""));
 

@@ -7,25 +7,30 @@ import java.nio.charset.StandardCharsets;
 /** The entry point of the program. */
 public final class Main {
     /**
-     * Netty's search for buffer leaks, which costs a load balancer 2 to 3 % of its throughput. It is on in the tests.
-     * To search for a leak in production, set this property.
+     * Controls Netty's buffer leak detection, which costs a load balancer 2 to 3 % of its throughput. It is enabled in
+     * tests. Set this property to find a leak in production.
      */
     private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
 
     /**
-     * Lets Netty count direct memory itself, which needs the Add-Opens in the jar's manifest. If that memory is used
-     * up, an allocation then fails at once, which costs one connection. The JDK would block the event loop, and so all
-     * its connections, for half a second each time.
+     * The system property that lets Netty bypass the JDK's allocator for direct memory. It requires Add-Opens in the
+     * jar's manifest.
+     *
+     * <p>When direct memory runs out, the JDK's allocator blocks the whole event loop for half a second per attempt.
+     * Netty's fails immediately, which affects only one connection.
      */
     private static final String OWN_DIRECT_MEMORY = "io.netty.tryReflectionSetAccessible";
 
     /**
-     * Netty's events for the JDK's Flight Recorder. They load 90 classes of it, although nothing is recorded. Set this
-     * to true to see them in a recording.
+     * The system property that enables Netty's Flight Recorder events. Scrimp turns them off by default, because they
+     * load 90 classes even when nothing is being recorded. Set it to true to record them.
      */
     private static final String FLIGHT_RECORDER_EVENTS = "io.netty.jfr.enabled";
 
-    /** Types that no flag has. picocli would load their classes, those of JDBC too. */
+    /**
+     * Excludes picocli's converters for types that no option uses, so that it does not load their classes, including
+     * JDBC.
+     */
     private static final String UNUSED_CONVERTERS = "picocli.converters.excludes";
 
     private Main() {}
@@ -38,7 +43,7 @@ public final class Main {
                 new ScrimpProgram(new DefaultRoleRunner(out), System.getenv(), out, err, Main::interactive).run(args));
     }
 
-    /** Before any class of a library is loaded. */
+    /** Sets default system properties. Must be called before any library class is loaded. */
     static void setDefaults() {
         setDefault(LEAK_DETECTION, "disabled");
         setDefault(OWN_DIRECT_MEMORY, "true");
@@ -46,7 +51,10 @@ public final class Main {
         setDefault(UNUSED_CONVERTERS, "java.sql.*,java.time.*");
     }
 
-    /** For a command that tells what happens in its own words. It has an effect only before the first logger is made. */
+    /**
+     * Logs only warnings and errors, for commands that print their own progress. Must be called before the first logger
+     * is created.
+     */
     static void logOnlyWarnings() {
         setDefault("org.slf4j.simpleLogger.defaultLogLevel", "warn");
     }
@@ -57,7 +65,7 @@ public final class Main {
         }
     }
 
-    /** Whether standard output is a terminal. Since Java 22, a console may exist without a terminal. */
+    /** Returns whether standard output is a terminal. Since Java 22, a console may exist without a terminal. */
     private static boolean interactive() {
         Console console = System.console();
         if (console == null) {

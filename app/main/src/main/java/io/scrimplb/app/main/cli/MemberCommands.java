@@ -26,11 +26,14 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** The commands that show who may get into the cluster, and that put somebody out. */
+/** The commands that list and revoke access to the cluster. */
 record MemberCommands(CommandContext context) {
     private static final String MACHINES = "/api/v1/machines";
 
-    /** A member that has not got the new secret by then loses its connections. */
+    /**
+     * How long to wait for a secret rotation. A member that has not received the new secret by then loses its
+     * connections.
+     */
     private static final Duration ROTATION_WAIT = Duration.ofSeconds(9);
 
     private static final Duration POLL = Duration.ofMillis(250);

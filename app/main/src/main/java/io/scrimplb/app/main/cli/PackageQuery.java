@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Answers {@code scrimp config show --query NAME} for the scripts in {@code app/dist/systemd}. Each answer is a single value, so the scripts
- * do not depend on the output for people.
+ * Answers {@code scrimp config show --query NAME} for the scripts in {@code app/dist/systemd}. Each answer is a single
+ * value, so the scripts do not have to parse human-readable output.
  */
 record PackageQuery(LoadedConfig config) {
     String answer(String name) {
@@ -23,7 +23,10 @@ record PackageQuery(LoadedConfig config) {
         };
     }
 
-    /** Returns {@code off} if the role watches no containers. Otherwise returns its socket, or {@code default} if none is configured. */
+    /**
+     * Returns the Docker socket configured in the given section, or {@code default} if none is configured. Returns
+     * {@code off} if container discovery is disabled in that section.
+     */
     private String engine(String section) {
         return configured(section + ".docker.enabled")
                         .filter(Boolean::parseBoolean)

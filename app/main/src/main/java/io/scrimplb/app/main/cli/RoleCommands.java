@@ -100,7 +100,7 @@ record RoleCommands(CommandContext context) {
                                 .orElse("Let's Encrypt: https://letsencrypt.org/repository/"));
     }
 
-    /** Says it if somebody has set a limit that this process will not keep. */
+    /** Logs a warning if the JVM's maximum heap is too large for the configured memory limit. */
     private static void checkHeap(OptionalLong limit) {
         if (limit.isPresent()
                 && Runtime.getRuntime().maxMemory()

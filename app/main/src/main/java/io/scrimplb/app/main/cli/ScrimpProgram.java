@@ -80,14 +80,15 @@ final class ScrimpProgram {
         try {
             return commandLine(args.length == 0 ? "" : args[0]).execute(args);
         } catch (RuntimeException | Error failure) {
-            // The parser handles exceptions of a command, but not errors, such as those of a damaged jar.
+            // picocli handles exceptions thrown by a command, but not errors such as those caused by a damaged jar.
             return report(failure);
         }
     }
 
     /**
-     * Describes only the command that runs, because each description takes a few milliseconds. If the first word is no
-     * command, describes all of them, for help and suggestions.
+     * Builds the command-line parser. Only the requested command is registered, because each command takes a few
+     * milliseconds to build. If the first argument is not a command, all commands are registered for help and
+     * suggestions.
      */
     CommandLine commandLine(String first) {
         List<String> names = commandNames();
@@ -101,9 +102,11 @@ final class ScrimpProgram {
         CommandLine program = new CommandLine(top);
         program.setOut(context.out());
         program.setErr(context.err());
-        // Otherwise -config-fil would mean -c with the value onfig-fil.
+        // Turn off combined short options. Otherwise a typo such as "-config-file" would be read as "-c" with the value
+        // "onfig-file".
         program.setPosixClusteredShortOptionsAllowed(false);
-        // The words of another program stay as they are, also curl's @FILE.
+        // Turn off picocli's expansion of @FILE arguments for "scrimp deploy". It runs a user's command, such as curl,
+        // that may use the same syntax itself.
         program.setExpandAtFiles(!first.equals("deploy"));
         program.setParameterExceptionHandler(new UsageErrors());
         program.setExecutionExceptionHandler((failure, command, parsed) -> report(failure));
@@ -129,7 +132,10 @@ final class ScrimpProgram {
         return top;
     }
 
-    /** The everyday commands in groups, and then the names of the others, so that it fits on a screen. */
+    /**
+     * Formats the command list for {@code --help}. Common commands are grouped and described, and the rest are only
+     * named, so that the list fits on one screen.
+     */
     private static String commandList(CommandLine.Help help) {
         Map<String, CommandLine> others = new TreeMap<>(help.commandSpec().subcommands());
         StringBuilder list = new StringBuilder();
@@ -150,7 +156,6 @@ final class ScrimpProgram {
         return list + "More, each with --help:\n" + more;
     }
 
-    /** The names of all commands. */
     private static List<String> commandNames() {
         List<String> names = new ArrayList<>(COMMON);
         for (FeatureModule module : ScrimpModules.ALL) {

@@ -6,7 +6,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.membership.trust.ClusterSecret;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp secret}. */
+/** Implements {@code scrimp secret}, which generates a cluster secret. */
 record SecretCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

@@ -30,12 +30,18 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
-/** {@code scrimp token create}. Takes the secret only from the configuration, because other users can see arguments. */
+/**
+ * Implements {@code scrimp token create}. The secret is read only from the configuration, because command-line
+ * arguments are visible to other users.
+ */
 final class TokenCreateCommand {
     private static final String BACKEND = "backend";
-    /** A backend needs its token only to join. */
+    /** Default lifetime of a join token. It is short because a backend needs the token only to join. */
     private static final String JOIN_TTL = "1h";
-    /** Clients of the admin API need theirs for every request. */
+    /**
+     * Default lifetime of an API token. The lifetime is long because clients need the token for every request, not just
+     * once.
+     */
     private static final String API_TTL = "90d";
 
     private final CommandContext context;
@@ -84,7 +90,7 @@ final class TokenCreateCommand {
                 TokenFlags::ttl);
     }
 
-    /** Adds the flags that limit a backend. By their names without dashes. */
+    /** Adds the options that restrict a backend, and returns them keyed by name without the leading dashes. */
     static Map<String, OptionSpec> limits(CommandSpec spec) {
         Map<String, OptionSpec> limits = new LinkedHashMap<>();
         limits.put(
@@ -120,7 +126,10 @@ final class TokenCreateCommand {
         return CommandSpecs.runs(spec, this::create);
     }
 
-    /** The access to the admin API that a role has; empty for a backend, which joins the cluster. */
+    /**
+     * Returns the admin API access level for a role. Returns empty for a backend, whose token is used to join the
+     * cluster instead.
+     */
     private static Optional<Access> access(String role) {
         String wanted = role.toLowerCase(Locale.ROOT);
         return switch (wanted) {
@@ -177,7 +186,10 @@ final class TokenCreateCommand {
         return ExitCode.OK;
     }
 
-    /** The token is valid without this, and is then listed at its first use. */
+    /**
+     * Adds the token to a local load balancer's token list, and returns whether that succeeded. The token works even if
+     * this fails; it is then added to the list when it is first used.
+     */
     private boolean register(LoadedConfig config, String token) {
         try {
             ProcessApi.of(config, Role.LOAD_BALANCER)
@@ -193,7 +205,7 @@ final class TokenCreateCommand {
         }
     }
 
-    /** Refuses flags that would have no effect: they might be meant as a limit. */
+    /** Rejects options that have no effect for the role, because the user may expect them to restrict the token. */
     private void checkFlags(Optional<Access> access) {
         if (access.isPresent() && name.getValue() == null) {
             throw usage("--name is missing; specify who uses the token, such as --name alice");

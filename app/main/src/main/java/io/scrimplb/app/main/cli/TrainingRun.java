@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Does once what processes usually do, and ends. The classes that the JVM has loaded by then go into the {@link
- * io.scrimplb.app.core.process.jvm.ClassDataArchive}. Listens only on loopback ports that the kernel chooses, and reads no configuration of this machine.
+ * Exercises the common code paths once and exits, so that the loaded classes can be saved in the {@link
+ * io.scrimplb.app.core.process.jvm.ClassDataArchive}. Listens only on ephemeral loopback ports and does not read this
+ * machine's configuration.
  */
 public final class TrainingRun {
     private TrainingRun() {}

@@ -16,7 +16,10 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Reports an invalid command line in two lines: the error, and how to get help. */
 final class UsageErrors implements IParameterExceptionHandler {
-    /** Where to find what people expect as a command or flag. Each line has such words, a colon, and the advice. */
+    /**
+     * Hints for commands and flags that users may expect but that do not exist. Each line lists such words, followed by
+     * a colon and the hint.
+     */
     private static final String ADVICE = """
             --cert --certificate --key --tls: name "certificates" in "load-balancer-config" of the configuration file
             --strip-prefix --rewrite: use 'scrimp add NAME --strip-prefix', or the filter "rewrite" with 'scrimp edit NAME'

@@ -1,8 +1,8 @@
 /**
- * The entry of the program, and the commands that belong to no feature module.
+ * The program's entry point and the commands that do not belong to a feature module.
  *
- * <p>{@code ScrimpProgram} lists these commands, gets the others from the modules, and turns errors into exit codes. The class of a
- * command describes its flags and runs it. What all commands share is in {@link io.scrimplb.app.core.cli}.
+ * <p>{@code ScrimpProgram} registers these commands and the modules' commands, and maps errors to exit codes. Each
+ * command class defines the command's flags and runs it. Shared code is in {@link io.scrimplb.app.core.cli}.
  */
 @NullMarked
 package io.scrimplb.app.main.cli;

@@ -35,8 +35,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The demo: a load balancer that publishes its address in a seed file, and two backends that find it there, join, and
- * announce one application. All run in this process and on the loopback address.
+ * Runs a demo with one load balancer and two backends, all in this process and on the loopback address. The load
+ * balancer publishes its address in a seed file. The backends read that file, join the cluster and announce one
+ * application.
  */
 public final class Demo implements RunningRole {
     private static final int ANY_PORT = 0;
@@ -62,12 +63,14 @@ public final class Demo implements RunningRole {
         this.directory = directory;
     }
 
-    /** Starts everything, prints how to try it, and from then on what happens. */
+    /** Starts the demo, prints instructions and then reports events as they happen. */
     public static Demo start(PrintWriter out) throws StartException {
         return start(FIRST_PORT, ADMIN_PORT, out);
     }
 
-    /** As {@link #start}, but leaves the usual ports to the programs of this machine, which may start at any moment. */
+    /**
+     * Like {@link #start}, but uses ephemeral ports, so that the demo cannot occupy a port that another program needs.
+     */
     public static Demo startOnAnyPorts(PrintWriter out) throws StartException {
         return start(ANY_PORT, ANY_PORT, out);
     }
@@ -84,7 +87,7 @@ public final class Demo implements RunningRole {
             } catch (StartException e) {
                 demo.close();
                 if (e.kind() == StartException.Kind.PORT && firstPort != ANY_PORT && firstPort < LAST_PORT) {
-                    // Another program was quicker, such as a second demo.
+                    // Retry with the next port. Another program, such as a second demo, has just taken this one.
                     return start(firstPort + 1, adminPort, out);
                 }
                 throw e;
@@ -107,7 +110,7 @@ public final class Demo implements RunningRole {
         config.put("admin-address", loopback.getHostAddress() + ":" + adminPort);
         config.putObject("load-balancer-config")
                 .put("balance", "round-robin")
-                // Of its own, or it would look for the backends of the last demo.
+                // Use a fresh state directory, or the load balancer would look for the backends of the previous demo.
                 .put("state-dir", directory.resolve("state").toString());
         LoadBalancer loadBalancer = LoadBalancer.start(
                 load(json, config, "lb", Role.LOAD_BALANCER),
@@ -208,7 +211,7 @@ public final class Demo implements RunningRole {
                 probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), candidate));
                 return candidate;
             } catch (IOException taken) {
-                // Try the next one.
+                // Try the next port.
             }
         }
         try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -226,7 +229,7 @@ public final class Demo implements RunningRole {
 
     @Override
     public void close() {
-        // The traffic first, then the backends.
+        // Close in reverse order, so that the traffic stops before the backends do.
         for (int i = parts.size() - 1; i >= 0; i--) {
             try {
                 parts.get(i).close();
@@ -239,7 +242,7 @@ public final class Demo implements RunningRole {
                 Files.deleteIfExists(file);
             }
         } catch (IOException e) {
-            // Files in the temporary directory do no harm.
+            // Leftover files in the temporary directory are harmless.
         }
     }
 }

@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A small web application that answers with its name. A request for {@link #CRASH_PATH} ends it for a while. Thread-safe. */
+/**
+ * A small web application that responds with its name. A request for {@link #CRASH_PATH} takes it down temporarily.
+ * Thread-safe.
+ */
 final class DemoApplication implements AutoCloseable {
     static final String CRASH_PATH = "/crash";
 
@@ -35,9 +38,9 @@ final class DemoApplication implements AutoCloseable {
     }
 
     /**
-     * Starts it on a free loopback port.
+     * Starts the application on a free loopback port.
      *
-     * @param narrator gets a sentence for the user at each crash and restart
+     * @param narrator receives a message for the user at each crash and restart
      */
     static DemoApplication start(String name, Consumer<String> narrator) throws IOException {
         DemoApplication application = new DemoApplication(name, narrator);
@@ -93,7 +96,10 @@ final class DemoApplication implements AutoCloseable {
         }
     }
 
-    /** Under the lock, so that a crash cuts no response in two. No load balancer could repeat such a request. */
+    /**
+     * Sends a response. This method is synchronized so that the demo's simulated crash cannot happen halfway through.
+     * The load balancer could not retry such a request, and the user would see an error.
+     */
     private synchronized void send(HttpExchange exchange, String text) throws IOException {
         try (exchange) {
             byte[] body = text.getBytes(StandardCharsets.UTF_8);

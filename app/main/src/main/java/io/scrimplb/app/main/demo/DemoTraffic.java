@@ -10,13 +10,19 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Sends a few requests each second, so that the console has something to show. Says who answers whenever that changes. */
+/**
+ * Sends a few requests per second, so that the console has something to show, and reports when the set of responding
+ * backends changes.
+ */
 final class DemoTraffic implements AutoCloseable {
     /** The response header in which an application names its backend. */
     static final String NAME_HEADER = "X-Demo-Backend";
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
-    /** An even number, so that the user's own requests still alternate between the two backends. */
+    /**
+     * Number of background requests per round. It is even so that each round leaves the round-robin position unchanged,
+     * and the user's own requests still alternate between the two backends.
+     */
     private static final int REQUESTS_PER_ROUND = 4;
 
     private final Worker worker = Worker.named("demo-traffic");
@@ -28,7 +34,7 @@ final class DemoTraffic implements AutoCloseable {
     private long sent;
     private long failed;
 
-    /** @param narrator gets a sentence for the user */
+    /** @param narrator receives messages for the user */
     DemoTraffic(URI url, Consumer<String> narrator) {
         this.request = HttpRequest.newBuilder(url).build();
         this.narrator = narrator;

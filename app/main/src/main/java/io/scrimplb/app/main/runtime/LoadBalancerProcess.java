@@ -39,26 +39,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a load balancer as a process of its own. It can take the place of a running one, and the next one can take its place. See the
+ * Runs a load balancer as a standalone process that can replace a running process and later be replaced itself. See the
  * package {@link io.scrimplb.app.core.process.handover}.
  */
 public final class LoadBalancerProcess implements ReplaceableProcess {
-    /** Longer than a process that replaces another one waits for its backends and certificates. */
+    /**
+     * How long a new load balancer may take to become ready when it replaces a running one. This is longer than the
+     * time for which a starting load balancer waits for its backends and certificates.
+     */
     private static final Duration GETTING_READY = Duration.ofSeconds(15);
 
-    /** The same if the one before was not ready either, for example because a port was taken: time to find the backends. */
+    /**
+     * How long a handover waits for the new process to become ready if the old process was not ready either.
+     *
+     * <p>This is just enough to find the backends. A longer wait is unlikely to help, because the same cause, such as
+     * an occupied port, probably affects both processes.
+     */
     private static final Duration FINDING_BACKENDS = Duration.ofSeconds(3);
 
-    /** The default time limit of a health check is 2 s. */
+    /** How long to wait for the first health checks, whose default timeout is 2 s. */
     private static final Duration FIRST_CHECKS = Duration.ofMillis(2_500);
 
-    /** A backend connects again within a second or two. */
+    /** How long to wait for tunnels. A backend reconnects within a second or two. */
     private static final Duration FIRST_TUNNELS = Duration.ofSeconds(5);
 
-    /** Longer than requests are held, and short enough for the time limit of a reload by systemd. */
+    /**
+     * The old process may be holding requests while an application is deployed or woken up. A handover waits at most
+     * this long for that to finish. The limit is longer than a request can be held, but shorter than systemd's reload
+     * timeout.
+     */
     private static final Duration HOLDS = Duration.ofSeconds(90);
 
-    /** Settings with which the proxy uses epoll if it can. */
+    /** The transport settings with which the proxy uses epoll if it is available. */
     private static final Set<ProxyOptions.Transport> EPOLL =
             EnumSet.of(ProxyOptions.Transport.AUTO, ProxyOptions.Transport.EPOLL);
 
@@ -72,7 +84,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     private final StateDirectory state;
     private final SignalLoop signals;
     private volatile LoadBalancer running;
-    /** Drains what {@link #resume} has replaced. */
+    /**
+     * After a failed handover, {@link #resume} starts a new load balancer instance in this process. This future
+     * completes when the previous instance has finished draining.
+     */
     private volatile CompletableFuture<?> retiring = CompletableFuture.completedFuture(null);
 
     private LoadBalancerProcess(StateDirectory state, SignalLoop signals, LoadBalancer running) {
@@ -98,7 +113,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             ServiceManager.ready(System.getenv());
             signals.await(started);
         }
-        // At most for the drain time.
+        // Wait for any replaced load balancer instance in this process to finish its requests. This takes at most the
+        // drain timeout.
         process.retiring.join();
     }
 
@@ -172,7 +188,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         try {
             Duration limit = before.wasReady() ? GETTING_READY : FINDING_BACKENDS;
             List<String> obstacles = awaitReady(next, handedOver, limit, () -> before.hasEnded() || signals.isOver());
-            // If the other one has ended, clients wait.
+            // Check that the new load balancer works before giving it the clients. Skip the checks if the old process
+            // has exited, because nothing else is serving the clients.
             if (!before.hasEnded()) {
                 if (signals.isOver()) {
                     throw failure(STOPPED);
@@ -200,7 +217,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         }
     }
 
-    /** The load balancer before this one serves meanwhile, so no client has to wait for a check, and no UDP flow for a tunnel. */
+    /**
+     * Waits until the new load balancer has run its first health checks and its tunnels are connected. The old one
+     * keeps serving in the meantime, so clients notice no delay.
+     */
     private static void awaitFirstChecks(LoadBalancer next) {
         long start = System.nanoTime();
         while (!next.proxy().healthChecks().areAllChecked() && System.nanoTime() - start < FIRST_CHECKS.toNanos()) {
@@ -211,9 +231,13 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         }
     }
 
-    /** A mistake in the new configuration, such as another cluster-secret, must not take down what runs. */
+    /**
+     * Aborts the handover unless the new load balancer has found its cluster and applications. After a configuration
+     * error, such as a wrong cluster-secret, the old process thus keeps serving.
+     */
     private static void checkServes(LoadBalancer next, HandoverState before) throws StartException {
-        // Static applications and remembered routes are served without a cluster too, so they prove nothing.
+        // Check cluster membership explicitly. Counting applications is not enough, because static applications and
+        // routes restored from disk are served even if the cluster cannot be joined.
         if (!hasFoundCluster(next, before)) {
             throw failure("the new configuration finds no other cluster member, while the running process has "
                     + before.otherMembers()
@@ -235,10 +259,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     /**
-     * Waits until a load balancer is ready, is in the cluster, and serves as many applications as the one before.
+     * Waits until a load balancer is ready, has joined the cluster and serves as many applications as its predecessor.
      *
-     * @param enough ends the wait early
-     * @return why it is not ready; empty if it is
+     * @param enough returns true to end the wait early
+     * @return the reasons why it is not ready, or an empty list if it is ready
      */
     private static List<String> awaitReady(
             LoadBalancer next, HandoverState before, Duration limit, BooleanSupplier enough) {
@@ -297,7 +321,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     public void release() {
         running.leaveSleepersToNext();
         running.release();
-        // The watchdog must not wait for the threads that have ended.
+        // release() has stopped some threads, which the watchdog would consider stuck. Restart the watchdog with only
+        // the remaining threads.
         var unused = signals.continueWith(running);
     }
 
@@ -312,7 +337,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         signals.retire();
     }
 
-    /** Replaces the load balancer by another one in the same process, which starts as a new process would. */
+    /**
+     * Resumes after a failed handover by starting a new load balancer in this process, in the same way that a new
+     * process would start.
+     */
     @Override
     public void resume() {
         LoadBalancer before = running;
@@ -329,7 +357,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             } catch (IOException e) {
                 fault = IoErrorText.text(e);
             } catch (RuntimeException | OutOfMemoryError e) {
-                // Nobody else would try again.
+                // Keep retrying, because nothing else would restart the load balancer.
                 fault = e.toString();
             }
             if (!fault.equals(logged)) {
@@ -340,11 +368,16 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         }
     }
 
-    /** @param next ended after a failure, because it has the ports that the next attempt needs */
+    /**
+     * Switches clients from the old load balancer instance to a new instance in this process.
+     *
+     * @param next the new load balancer. It is closed on failure, because it holds the ports that the next attempt
+     *     needs
+     */
     private void succeed(LoadBalancer before, LoadBalancer next, HandoverState handedOver) {
         boolean done = false;
         try {
-            // Meanwhile clients are served with the last routes.
+            // During this wait, the old instance keeps serving clients with its last known routes.
             awaitReady(next, handedOver, GETTING_READY, signals::isOver);
             awaitFirstChecks(next);
             done = signals.continueWith(next);
@@ -376,7 +409,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         }
     }
 
-    /** Returns at once. */
+    /** Drains and closes the old load balancer in the background. */
     private void retire(LoadBalancer before, LoadBalancer next) {
         retiring = Worker.runOnce("retire", () -> {
             before.drain();

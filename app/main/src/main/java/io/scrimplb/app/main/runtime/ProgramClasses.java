@@ -15,16 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads classes before they are needed. The JVM reads a class from the jar when it is first used. If somebody copies a new
- * version over the jar, this fails from then on, and the running process could neither apply changes nor finish its requests
- * when it stops.
+ * Preloads classes, so that the process keeps working if an upgrade overwrites its jar. The JVM normally loads each
+ * class on first use, which fails once the jar has changed.
  */
 final class ProgramClasses {
     private static final Logger log = LoggerFactory.getLogger(ProgramClasses.class);
     private static final String OWN = "io/scrimplb/";
     private static final String SUFFIX = ".class";
 
-    /** Classes of libraries that a process first needs when a connection or the process itself ends. */
+    /** Library classes that are first needed when a connection closes or the process exits. */
     private static final List<String> LATE = List.of(
             "io.netty.bootstrap.AbstractBootstrap$PendingRegistrationPromise",
             "io.netty.buffer.FreeChunkEvent",
@@ -35,8 +34,8 @@ final class ProgramClasses {
             "picocli.CommandLine$IExitCodeGenerator");
 
     /**
-     * Packages of which a backend uses single classes, all of them from its start on. The rest of them belongs
-     * to load balancers.
+     * Packages that a backend does not preload, because they are mostly for load balancers. The few classes that a
+     * backend needs from them are already loaded at startup.
      */
     private static final List<String> OF_LOAD_BALANCERS = List.of(
             "io.scrimplb.proxy",
@@ -51,18 +50,22 @@ final class ProgramClasses {
             "io.scrimplb.app.routing.registry",
             "io.scrimplb.app.core.store");
 
-    /** Only with one of these packages does a backend carry the traffic of clients. */
+    /** A backend forwards client traffic only if one of these packages is in use. */
     private static final List<String> FORWARDING =
             List.of("io.scrimplb.proxy.tunnel", "io.scrimplb.app.routing.local.server");
 
     private ProgramClasses() {}
 
-    /** Loads the classes of this process. Takes a fraction of a second. Does nothing if it does not run from a jar. */
+    /**
+     * Preloads the classes that this process needs, which takes a fraction of a second. Does nothing unless the process
+     * runs from a jar.
+     */
     static void load(RunningRole role) {
         File jar = new File(System.getProperty("java.class.path", ""));
         if (jar.isFile()) {
             ClassLoader loader = ProgramClasses.class.getClassLoader();
-            // An archive has them all, and stays as it is.
+            // Preloading is unnecessary with the class data archive, which contains all of the program's classes and,
+            // unlike the jar, is never overwritten.
             if (!ClassDataArchive.isInUse()) {
                 load(jar, loader, unneeded(role, loader));
             }
@@ -71,12 +74,13 @@ final class ProgramClasses {
     }
 
     private static List<String> unneeded(RunningRole role, ClassLoader loader) {
-        // A process runs only one command.
+        // Skip the CLI packages. A process runs only one command, and that command is already loaded.
         List<String> packages = new ArrayList<>(List.of("io.scrimplb.app.main.cli", "io.scrimplb.app.core.cli"));
         for (FeatureModule module : ScrimpModules.ALL) {
             String top = module.getClass().getPackageName();
             packages.add(top + ".cli");
-            // A backend creates every module, but adds none of them to a load balancer.
+            // On a backend, skip the module's top-level package. The backend needs only the module class, which is
+            // already loaded. The other classes in that package are for load balancers.
             if (role instanceof Backend) {
                 packages.add(top);
             }
@@ -90,7 +94,10 @@ final class ProgramClasses {
         return packages;
     }
 
-    /** Loads the rest of each package that is in use, so nothing of features that are off. */
+    /**
+     * Preloads all classes of every package from which at least one class is already loaded. Packages of disabled
+     * features have no loaded classes and are therefore skipped.
+     */
     static void load(File program, ClassLoader loader, List<String> except) {
         try (JarFile jar = new JarFile(program)) {
             jar.stream()
@@ -100,7 +107,8 @@ final class ProgramClasses {
                     .map(name ->
                             name.substring(0, name.length() - SUFFIX.length()).replace('/', '.'))
                     .filter(name -> inUse(name.substring(0, name.lastIndexOf('.')), loader, except))
-                    // Loading a class also brings in the packages of its supertypes, and those are not in use.
+                    // Finish selecting the classes before loading any. Loading a class also loads its supertypes, whose
+                    // packages would then wrongly pass the inUse filter.
                     .toList()
                     .forEach(name -> load(name, loader));
         } catch (IOException e) {

@@ -17,8 +17,9 @@ import sun.misc.Signal;
 import sun.misc.SignalHandler;
 
 /**
- * Runs a role until TERM or INT. The first signal drains it, a second one ends it at once. HUP and USR1 reload the
- * configuration; a JVM that was started with {@code nohup} ignores HUP.
+ * Runs a load balancer or backend until SIGTERM or SIGINT arrives. The first such signal starts a graceful shutdown,
+ * and a second one ends the process immediately. SIGHUP and SIGUSR1 reload the configuration. A JVM started with {@code
+ * nohup} ignores SIGHUP.
  */
 public final class SignalLoop {
     private static final Logger log = LoggerFactory.getLogger(SignalLoop.class);
@@ -27,15 +28,16 @@ public final class SignalLoop {
     private static final int FORCED = 143;
 
     /**
-     * Signals that are ignored after a start with {@code nohup} or with {@code &} in a script, and what to use instead.
+     * Maps a signal name to the hint that is logged if this process ignores that signal. Each hint names a command to
+     * use instead. A process ignores some signals when it is started with {@code nohup}, or with {@code &} in a script.
      */
     private static final Map<String, String> INSTEAD =
             Map.of("HUP", "'kill -USR1 %d' reloads the configuration", "INT", "'kill %d' stops it");
 
-    /** Not while the role starts, when the processor has better things to do. */
+    /** Delay before preloading classes, so that preloading does not compete with startup for CPU time. */
     private static final long CLASSES_SECONDS = 5;
 
-    /** Has a permit for each change of the next two fields. */
+    /** Released whenever {@code over} or {@code running} changes, to wake up {@link #await}. */
     private final Semaphore changes = new Semaphore(0);
 
     private final AtomicBoolean ending = new AtomicBoolean();
@@ -43,7 +45,7 @@ public final class SignalLoop {
     private final List<String> ignored = new ArrayList<>();
     private volatile boolean over;
     private volatile @Nullable RunningRole running;
-    /** Whether {@link #await} ends the role, so that another one would come too late. */
+    /** Whether {@link #await} has begun shutting down the role, after which the role can no longer be replaced. */
     private boolean closing;
 
     /**
@@ -68,21 +70,24 @@ public final class SignalLoop {
         }
     }
 
-    /** Drains and closes the role as after a signal. The first signal that comes later does no more. */
+    /**
+     * Starts a graceful shutdown, as the first SIGTERM does. Forcing an immediate exit still takes two real signals
+     * afterwards.
+     */
     void retire() {
         over = true;
         changes.release();
     }
 
-    /** Whether the role has to end. */
+    /** Returns whether shutdown has been requested. */
     boolean isOver() {
         return over;
     }
 
     /**
-     * Another object does the work of the role from now on. The caller closes the earlier one.
+     * Replaces the running role instance. The caller must close the previous instance.
      *
-     * @return false if the role is being ended. Then nothing changes
+     * @return false if shutdown has already begun, in which case nothing changes
      */
     synchronized boolean continueWith(RunningRole next) {
         if (closing) {
@@ -93,13 +98,16 @@ public final class SignalLoop {
         return true;
     }
 
-    /** The object that does the work of the role at the end. */
+    /** Prevents further replacements and returns the role instance to shut down. */
     private synchronized RunningRole last(RunningRole first) {
         closing = true;
         return Objects.requireNonNullElse(running, first);
     }
 
-    /** While the role starts, this is done afterwards: it may have read its configuration, and serve clients already. */
+    /**
+     * Requests a configuration reload. A request that arrives during startup is carried out once startup has finished.
+     * Dropping it could lose a change made after the configuration was first read.
+     */
     private void reload() {
         reloadWanted.set(true);
         reloadIfWanted();
@@ -112,7 +120,10 @@ public final class SignalLoop {
         }
     }
 
-    /** Waits for a signal, then drains and closes the role. Meanwhile a {@link Watchdog} checks that it serves. */
+    /**
+     * Waits for a signal, then drains and closes the role. While waiting, a {@link Watchdog} monitors the role's
+     * threads.
+     */
     public void await(RunningRole role) {
         running = role;
         reloadIfWanted();
@@ -141,7 +152,8 @@ public final class SignalLoop {
     private void handle(String name, Runnable action) {
         try {
             SignalHandler before = Signal.handle(new Signal(name), signal -> action.run());
-            // If the signal was ignored at the start, the JVM keeps ignoring it.
+            // Record a hint for the user if the process was started with this signal ignored, as under nohup. The JVM
+            // keeps ignoring such a signal, so the handler will never run.
             String instead = INSTEAD.get(name);
             if (before == SignalHandler.SIG_IGN && instead != null) {
                 ignored.add(name + " has no effect, "

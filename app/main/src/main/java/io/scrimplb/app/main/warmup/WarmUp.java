@@ -50,18 +50,25 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Makes the JVM load and compile the code of a load balancer, so that its first clients do not wait for that. A first start has time only
- * for the {@linkplain #requestPath request path}. Where there is more time, an instance runs a whole load balancer on loopback addresses.
+ * Makes the JVM load and compile the load balancer's code before the first clients arrive. A normal start only has time
+ * to warm up the {@linkplain #requestPath request path}. When more time is available, a complete load balancer is run
+ * on loopback addresses.
  */
 public final class WarmUp implements AutoCloseable {
-    /** A slow machine has to be ready before it is warm. Most of the gain comes early, when the classes are loaded. */
+    /**
+     * Time limit for warming up the request path, so that a slow machine still becomes ready quickly. Most of the
+     * benefit comes early, from class loading.
+     */
     private static final long REQUEST_PATH_MILLIS = 1_000;
 
-    /** Name of a system property for another limit. 0 for no warm-up, which saves time in tests. */
+    /** The system property that overrides the time limit. 0 disables the warm-up, which speeds up tests. */
     private static final String REQUEST_PATH_PROPERTY = "scrimp.warm-up.limit-millis";
 
     private static final int REQUESTS = 1_200;
-    /** Fewer requests on a slow machine, where the running load balancer needs the processor. */
+    /**
+     * Time limit for sending warm-up requests before this process takes over from a running load balancer. On a slow
+     * machine, a longer warm-up would take too much CPU time from the old process, which is still serving clients.
+     */
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final int TIMEOUT_MILLIS = 5_000;
@@ -84,8 +91,8 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Warms up the request path, after the ports have opened and before the load balancer is ready. Blocks at most for the limit and one
-     * garbage collection. A failure has no consequences.
+     * Warms up the request path after the ports are opened and before the load balancer becomes ready. Blocks for at
+     * most the time limit plus one garbage collection. Failures are ignored.
      */
     public static void requestPath(ProxyEngine proxy) {
         long limitMillis = Long.getLong(REQUEST_PATH_PROPERTY, REQUEST_PATH_MILLIS);
@@ -103,20 +110,22 @@ public final class WarmUp implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            // The machine is slow, or the heap is too small for two proxies.
+            // Continue without a full warm-up. It can time out on a slow machine, or fail if the heap is too small for
+            // both the real proxy and the warm-up proxy.
             log.debug("the warm-up is incomplete: {}", e.toString());
         }
-        // What the start has left behind. Otherwise the first collections would copy it while clients wait.
+        // Run the garbage collector before clients arrive. Otherwise its first runs would delay requests while copying
+        // the objects created during startup.
         System.gc();
     }
 
     /**
-     * Runs a whole load balancer quietly, while the process to be replaced still serves. Blocks for some seconds. A failure has no
-     * consequences.
+     * Warms up the JVM before this process takes over from a running load balancer. It runs a complete throwaway load
+     * balancer with logging suppressed. Blocks for several seconds and ignores failures.
      *
-     * <p>{@link #requestPath} is not enough here. While the new process starts its real load balancer, the old one has already left the
-     * cluster and closed the admin address, so it cannot follow changes of the backends. On a busy machine, that start was measured at
-     * 0.8 seconds after this warm-up, and at 5.5 seconds without it.
+     * <p>Unlike {@link #requestPath}, this also warms up the startup code. The old process leaves the cluster and
+     * closes its admin address before the new one starts up, so backend changes go unnoticed until startup finishes. On
+     * a busy machine, the warm-up cut startup from 5.5 to 0.8 seconds.
      */
     public static void beforeReplacing(boolean tls) {
         LogLevel level = new LogLevel();
@@ -131,9 +140,10 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Only loads the classes, for an archive of them. Also those of a cluster with a secret, of a backend in it, and of the status.
+     * Loads the classes for the class data archive, including the classes needed for a secured cluster, a backend and
+     * the status API.
      *
-     * @throws IOException also if another program took a port first
+     * @throws IOException on I/O errors, including when another program takes a port first
      */
     public static void loadClasses() throws IOException, GeneralSecurityException, ConfigException, StartException {
         try (WarmUp warmUp = new WarmUp(true)) {
@@ -163,7 +173,7 @@ public final class WarmUp implements AutoCloseable {
         }
     }
 
-    /** Lets a backend join, and asks the load balancer what its monitoring would. */
+    /** Starts a backend that joins the cluster, and sends typical monitoring requests to the load balancer. */
     private void join(LoadBalancer loadBalancer, ObjectNode config, int port)
             throws IOException, ConfigException, StartException {
         config.putObject("backend-config")
@@ -200,7 +210,7 @@ public final class WarmUp implements AutoCloseable {
         }
     }
 
-    /** The settings that all members share. */
+    /** Returns the configuration that all members share. */
     private ObjectNode cluster(boolean secured) {
         ObjectNode config = JsonNodeFactory.instance.objectNode();
         config.put("bind-address", "127.0.0.1").put("port", 0).put("admin-address", "127.0.0.1:0");
@@ -240,7 +250,7 @@ public final class WarmUp implements AutoCloseable {
                 .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }
 
-    /** The only server is the one that this class starts. */
+    /** Returns a TLS context that trusts any certificate. It is only used to connect to the warm-up load balancer. */
     private static SSLContext trustingAll() throws GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(
@@ -263,7 +273,10 @@ public final class WarmUp implements AutoCloseable {
         return context;
     }
 
-    /** Answers the load balancer, which keeps one connection. A second one is for a check whether the application accepts any. */
+    /**
+     * Accepts connections from the load balancer, which uses one persistent connection for requests and may open
+     * another to check the port.
+     */
     private void answer() {
         while (!application.isClosed()) {
             try {

@@ -1,6 +1,4 @@
-/**
- * Runs the code of a load balancer once, so that its first clients find it loaded.
- */
+/** Runs the load balancer's code in advance, so that it is already loaded when the first clients arrive. */
 @NullMarked
 package io.scrimplb.app.main.warmup;
 

@@ -8,13 +8,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The tenant to which an operator has given the name of an application: the one that offers it at this domain and port. At least
- * one of them is present.
+ * Identifies the tenant to which an operator has assigned an application name. The owner is the tenant that offers the
+ * application at this domain and port. At least one of the two components is present.
  */
 public record ApplicationOwner(Optional<String> domain, Optional<Integer> port) {
     private static final Pattern TEXT = Pattern.compile("([^:]*)(?::([1-9][0-9]{0,4}))?");
 
-    /** Reads {@code DOMAIN}, {@code DOMAIN:PORT} or {@code :PORT}. */
+    /** Parses {@code DOMAIN}, {@code DOMAIN:PORT} or {@code :PORT}. */
     public static ApplicationOwner parse(String text) throws BadValueException {
         Matcher parts = TEXT.matcher(text);
         if (text.isEmpty() || !parts.matches()) {
@@ -22,7 +22,8 @@ public record ApplicationOwner(Optional<String> domain, Optional<Integer> port) 
                     "must be a domain, a port or both, such as blog.example.com, :5432 or blog.example.com:8443, not "
                             + QuotedText.quote(text));
         }
-        // Qualified names show a wildcard without its star.
+        // Read ".example.com" as "*.example.com". When a wildcard domain is part of an application name, it is written
+        // without the asterisk.
         String domain = parts.group(1).startsWith(".") ? "*" + parts.group(1) : parts.group(1);
         return new ApplicationOwner(
                 domain.isEmpty() ? Optional.empty() : Optional.of(NetworkTypes.DOMAIN.parse(domain)),

@@ -10,23 +10,32 @@ import org.jspecify.annotations.Nullable;
 import org.semver4j.Semver;
 
 /**
- * The version of an application: numbers such as {@code 1.4.2}, or any other identifier, such as that of a commit. Versions with numbers are
- * ordered as in Semantic Versioning 2.0.0, section 11. Other identifiers come before them, in the order of the alphabet. Immutable.
+ * The version of an application: either a number such as {@code 1.4.2}, or any other identifier, such as a commit ID.
+ * Numeric versions are ordered as in Semantic Versioning 2.0.0, section 11. Other identifiers sort before them, in
+ * alphabetical order. Immutable.
  */
 public final class ApplicationVersion implements Comparable<ApplicationVersion> {
-    /** Of endpoints that announce no version. It is the lowest, and compatible with all. */
+    /**
+     * The version of endpoints that do not announce a version. It sorts lowest and is compatible with every version.
+     */
     public static final ApplicationVersion NONE = new ApplicationVersion("", "", new int[0], "");
 
     private static final String SUFFIXES = "(?:-([0-9A-Za-z.-]+))?(?:\\+[0-9A-Za-z.-]+)?";
     private static final Pattern NUMBERED =
             Pattern.compile("(?:([A-Za-z][\\w.-]*?)-)??v?([0-9]{1,9}(?:\\.[0-9]{1,9}){0,3})" + SUFFIXES);
 
-    /** Three numbers, because many names end with one or two, such as {@code web-1} and {@code php-8.2}. */
+    /**
+     * Matches a name with a version suffix. The version must have three numbers, because many ordinary names end with
+     * one or two, such as {@code web-1} and {@code php-8.2}.
+     */
     private static final Pattern IN_NAME = Pattern.compile("(.+?)-(v?[0-9]{1,9}(?:\\.[0-9]{1,9}){2}" + SUFFIXES + ")");
 
     private final String text;
 
-    /** All but the last number, or the only one. Versions with the same line serve side by side. */
+    /**
+     * Identifies the release line, which is the version without its last number, such as 1.4 for 1.4.2. A version with
+     * only one number is a release line of its own. Versions of the same release line serve requests side by side.
+     */
     private final String line;
 
     private final int[] numbers;
@@ -39,7 +48,7 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
         this.preRelease = preRelease;
     }
 
-    /** Reads any text. */
+    /** Parses a version. Any string is accepted. */
     public static ApplicationVersion of(String text) {
         Matcher parts = NUMBERED.matcher(text);
         if (!parts.matches()) {
@@ -49,7 +58,8 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
                 .mapToInt(Integer::parseInt)
                 .toArray();
         String preRelease = Objects.requireNonNullElse(parts.group(3), "");
-        // A single number may be a date, a commit or a major version, so it tells nothing about compatibility.
+        // Derive the release line by dropping the last number, so that 1.4.2 and 1.4.3 count as compatible. If there is
+        // only one number, keep it: it may be a date, a commit or a major version.
         String line = Objects.requireNonNullElse(parts.group(1), "")
                 + Arrays.toString(Arrays.copyOf(numbers, Math.max(1, numbers.length - 1)))
                 + numbers.length + "-"
@@ -58,9 +68,10 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
     }
 
     /**
-     * Reads what an application announces. Leaves out the application's name in front of it.
+     * Parses the version that an application announces. If the version is prefixed with the application's name, the
+     * prefix is removed.
      *
-     * @param announced null for none
+     * @param announced the announced version, or null if there is none
      */
     public static ApplicationVersion of(String application, @Nullable String announced) {
         if (announced == null) {
@@ -70,22 +81,23 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
         return of(named ? announced.substring(application.length() + 1) : announced);
     }
 
-    /** The name of an application without a version at its end: {@code catalog} for {@code catalog-1.4.2}. */
+    /** Returns an application name without its version suffix, such as {@code catalog} for {@code catalog-1.4.2}. */
     public static String nameIn(String written) {
         Matcher parts = IN_NAME.matcher(written);
         return parts.matches() ? parts.group(1) : written;
     }
 
-    /** The version at the end of the name of an application: {@code 1.4.2} for {@code catalog-1.4.2}. */
+    /** Returns the version suffix of an application name, such as {@code 1.4.2} for {@code catalog-1.4.2}. */
     public static Optional<String> versionIn(String written) {
         Matcher parts = IN_NAME.matcher(written);
         return parts.matches() ? Optional.of(parts.group(2)) : Optional.empty();
     }
 
     /**
-     * Whether a name means an application, and its version too if it ends with one.
+     * Returns whether the name {@code written} refers to the given application. If the name has a version suffix, the
+     * version must match too.
      *
-     * @param announced the application's version; null for none
+     * @param announced the application's version, or null if it has none
      */
     public static boolean isNamedBy(String written, String application, @Nullable String announced) {
         return nameIn(written).equals(application)
@@ -94,22 +106,31 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
                         .orElse(true);
     }
 
-    /** As it was announced; empty for {@link #NONE}. */
+    /** Returns the version as it was announced, or an empty string for {@link #NONE}. */
     public String text() {
         return text;
     }
 
-    /** Whether the two differ at most in the last of several numbers, or one of them is {@link #NONE}. */
+    /**
+     * Returns whether the two versions belong to the same release line, which means that they are equal or differ only
+     * in the last of several numbers. {@link #NONE} belongs to every release line.
+     */
     public boolean isSameReleaseLine(ApplicationVersion other) {
         return text.isEmpty() || other.text.isEmpty() || line.equals(other.line);
     }
 
-    /** Whether it certainly came before the other one. Identifiers without numbers do not tell. */
+    /**
+     * Returns whether this version is known to be older than the other version. A non-numeric identifier is never
+     * considered older, because its age is unknown.
+     */
     public boolean isOlderThan(ApplicationVersion other) {
         return (numbers.length > 0 || text.isEmpty()) && compareTo(other) < 0;
     }
 
-    /** Its first three numbers, for ranges. Empty if it has none, or a pre-release that breaks the rules of Semantic Versioning. */
+    /**
+     * Converts the first three numbers to a semantic version for matching against ranges. Returns empty if this version
+     * is not numeric, or if its pre-release suffix violates Semantic Versioning.
+     */
     Optional<Semver> semantic() {
         if (numbers.length == 0) {
             return Optional.empty();
@@ -128,7 +149,10 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
         return order != 0 ? order : text.compareTo(other.text);
     }
 
-    /** Also orders those that break the rules of Semantic Versioning, which the library does not read. */
+    /**
+     * Compares two pre-release suffixes. Unlike the library, this method also handles suffixes that violate Semantic
+     * Versioning.
+     */
     private static int comparePreReleases(String first, String second) {
         if (first.isEmpty() || second.isEmpty()) {
             return Boolean.compare(first.isEmpty(), second.isEmpty());
@@ -139,7 +163,10 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
                 Comparator.comparingInt(ApplicationVersion::digits).thenComparing(Comparator.naturalOrder()));
     }
 
-    /** The length of a number, so that 9 comes before 10. Words come after all numbers. */
+    /**
+     * Returns the number of digits as a sort key, so that 9 sorts before 10. Non-numeric identifiers sort after all
+     * numbers.
+     */
     private static int digits(String identifier) {
         return identifier.chars().allMatch(Character::isDigit) ? identifier.length() : Integer.MAX_VALUE;
     }
@@ -154,7 +181,7 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
         return text.hashCode();
     }
 
-    /** For sentences. */
+    /** Returns the version in a form suitable for messages. */
     @Override
     public String toString() {
         return text.isEmpty() ? "(no version)" : text;

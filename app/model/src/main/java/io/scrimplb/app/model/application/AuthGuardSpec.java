@@ -5,21 +5,25 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What an application must not get from its clients, whatever conditions its filters have. The registry makes it the first filter of each
- * application that has {@code auth}, or that could get something meant for one. The load balancer replaces it by a filter; the proxy
- * refuses it as it is.
+ * Specifies the headers and credentials to remove from every request to an application.
  *
- * @param headers headers that only {@code auth} may set here, beyond the identity headers that the proxy removes from all requests
- * @param cookies beginnings of the names of session cookies
- * @param users those whose passwords are for another owner; may have {@link #ANY_USER}
- * @param logins those that the application uses, and that may answer paths of their own on its hosts
- * @param ofTenant whether a tenant may get the application's requests
+ * <p>The registry inserts this specification as the first filter of each application that uses {@code auth}. It does
+ * the same for applications that could receive credentials meant for one that uses {@code auth}.
+ *
+ * <p>The proxy cannot run this specification, so the load balancer must first replace it with an actual filter.
+ *
+ * @param headers the headers that only {@code auth} may set, in addition to the identity headers that the proxy always
+ *     removes
+ * @param cookies the name prefixes of session cookies
+ * @param users the users whose passwords are meant for another owner's application; may contain {@link #ANY_USER}
+ * @param logins the application's authentication services, which may serve their own paths on its hosts
+ * @param ofTenant whether a tenant may receive the application's requests
  */
 public record AuthGuardSpec(
         List<String> headers, List<String> cookies, Set<String> users, List<LoginConfig> logins, boolean ofTenant)
         implements FilterSpec {
 
-    /** Stands for all users. No name has a colon. */
+    /** Matches all users. It cannot collide with a user name, because names never contain a colon. */
     public static final String ANY_USER = ":";
 
     public AuthGuardSpec {
@@ -29,7 +33,7 @@ public record AuthGuardSpec(
         logins = List.copyOf(logins);
     }
 
-    /** Whether the application must not get the password of a user. */
+    /** Returns whether the user's password must be withheld from the application. */
     public boolean hidesPasswordOf(String user) {
         return users.contains(user) || users.contains(ANY_USER);
     }

@@ -15,29 +15,30 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The filter {@code auth}: who may use an application. The registry adds its {@link Scope}, and the load balancer replaces it by a filter
- * that checks passwords or asks a login. If it reaches the proxy as it is, it refuses all requests.
+ * The specification of the {@code auth} filter, which controls who may use an application. The registry adds the {@link
+ * Scope}, and the load balancer then replaces the specification with a filter that checks passwords or consults a login
+ * service. A specification that reaches the proxy without being replaced rejects all requests.
  *
- * @param users bcrypt hashes by user name; empty if a login decides
- * @param login the name of a {@link LoginConfig}; empty for none
- * @param emails for OpenID Connect: addresses, or {@code @domain}, in lower case
- * @param groups for OpenID Connect
+ * @param users the bcrypt hashes by user name; empty if a login service is used
+ * @param login the name of a {@link LoginConfig}, or an empty string
+ * @param emails the allowed addresses or {@code @domain} entries for OpenID Connect, in lower case
+ * @param groups the allowed groups for OpenID Connect
  */
 public record AuthSpec(Map<String, String> users, String login, List<String> emails, List<String> groups, Scope scope)
         implements RequestFilter {
 
-    /** Tells the application who has given a password. */
+    /** The header that tells the application which user has authenticated with a password. */
     public static final String USER_HEADER = "Remote-User";
 
-    /** Among {@code emails}: everybody whom the provider knows. */
+    /** The {@code emails} entry that allows every user known to the provider. */
     public static final String EVERYBODY = "*";
 
     /**
-     * What the registry knows about the filter's place.
+     * The context in which the filter is used, as determined by the registry.
      *
-     * @param tenant whose share of the processor its passwords use; empty for the operator
-     * @param byOperator whether the operator has set the filter
-     * @param login empty if the filter names none, or none that it can use
+     * @param tenant the tenant whose CPU share is charged for password checks; empty for the operator
+     * @param byOperator whether the operator configured the filter
+     * @param login the login to use; empty if the filter does not name a usable login
      */
     public record Scope(String tenant, boolean byOperator, Optional<LoginConfig> login) {
         public static final Scope UNKNOWN = new Scope("", false, Optional.empty());
@@ -49,23 +50,27 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
         groups = List.copyOf(groups);
     }
 
-    /** Whether one of these filters is an {@code auth}, with or without conditions. */
+    /** Returns whether the list contains an authentication filter, with or without conditions. */
     public static boolean isAmong(List<FilterSpec> filters) {
         return filters.stream().anyMatch(AuthSpec::isAuth);
     }
 
-    /** Whether a filter asks for a password, a login or a client certificate, with or without conditions. */
+    /** Returns whether the filter requires a password, a login or a client certificate. Its conditions are ignored. */
     public static boolean isAuth(FilterSpec filter) {
         return filter.unconditional() instanceof AuthSpec || filter.unconditional() instanceof ClientCertificateSpec;
     }
 
-    /** Whether one of these filters is an {@code auth} that may apply on one of these hosts. */
+    /** Returns whether the list contains an authentication filter that may apply to any of the given hosts. */
     public static boolean protects(List<FilterSpec> filters, Collection<String> hosts) {
         return filters.stream()
                 .anyMatch(filter -> isAuth(filter) && !hostsOf(filter, hosts).isEmpty());
     }
 
-    /** Those of an application's hosts and wildcards on which the conditions of a filter can fit, narrowed to its domains. */
+    /**
+     * Returns the application's hosts to which the filter can apply, given its conditions. If the application has a
+     * wildcard such as {@code *.example.com} and the filter is limited to {@code a.example.com}, the result contains
+     * the narrower name.
+     */
     public static List<String> hostsOf(FilterSpec filter, Collection<String> hosts) {
         if (!(filter instanceof ConditionalSpec conditional)) {
             return List.copyOf(hosts);
@@ -81,7 +86,7 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
                 .toList();
     }
 
-    /** The same filter for all requests to its domains, whatever their paths and clients are. */
+    /** Returns a variant of the filter that applies to all requests for its domains, regardless of path and client. */
     public static FilterSpec forWholeDomains(FilterSpec filter) {
         if (!(filter instanceof ConditionalSpec conditional)) {
             return filter;
@@ -108,7 +113,7 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
         return domains.stream().anyMatch(domain -> Claims.covers(domain, host));
     }
 
-    /** Whether an entry of {@code emails} stands for an address in lower case. */
+    /** Returns whether an {@code emails} entry matches the given address, which must be in lower case. */
     public static boolean coversEmail(String entry, String email) {
         return entry.equals(EVERYBODY) || (entry.startsWith("@") ? email.endsWith(entry) : email.equals(entry));
     }
@@ -127,7 +132,10 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
         return Protection.ACCESS;
     }
 
-    /** It refuses them, because it cannot see a password or session in them. */
+    /**
+     * Returns true, so that this filter also applies to non-HTTP connections. It rejects all of them, because they
+     * carry no password or session that it could check.
+     */
     @Override
     public boolean judgesConnections() {
         return true;
@@ -138,7 +146,7 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
         return "auth";
     }
 
-    /** Without the hashes. */
+    /** Returns a description that omits the password hashes. */
     @Override
     public String toString() {
         return login.isEmpty() ? "auth with " + users.size() + " users" : "auth with the login " + login;

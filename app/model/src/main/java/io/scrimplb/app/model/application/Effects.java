@@ -4,12 +4,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What a change does, in lines for people.
+ * The effects of a change, as human-readable lines.
  *
- * @param takesAway what clients lose, and what is exposed; the reasons for a confirmation come first
- * @param others the rest
- * @param needsConfirmation whether it takes a live route from another application, or hands a protected one to an application without that
- *     protection
+ * @param takesAway the lines that say what clients lose and what becomes exposed. Any reasons for requiring
+ *     confirmation come first
+ * @param others all other lines
+ * @param needsConfirmation whether the change must be confirmed. This is required if it takes a live route from another
+ *     application, or if a route loses its protection by moving to a different application
  */
 public record Effects(List<String> takesAway, List<String> others, boolean needsConfirmation) {
     public static final Effects NONE = new Effects(List.of(), List.of(), false);
@@ -19,7 +20,7 @@ public record Effects(List<String> takesAway, List<String> others, boolean needs
         others = List.copyOf(others);
     }
 
-    /** All lines. What matters most comes first. */
+    /** Returns all lines, with the most important first. */
     public List<String> lines() {
         return both(takesAway, others);
     }
@@ -30,7 +31,7 @@ public record Effects(List<String> takesAway, List<String> others, boolean needs
                 : new Effects(both(takesAway, more.takesAway), both(others, more.others), needsConfirmation);
     }
 
-    /** The first lines of a list, and one that counts the rest. */
+    /** Truncates a list to {@code most} lines. If lines are omitted, appends a line that says how many. */
     public static List<String> limited(List<String> lines, int most) {
         return lines.size() <= most
                 ? lines

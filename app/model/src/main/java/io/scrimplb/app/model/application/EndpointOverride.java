@@ -4,9 +4,9 @@ import io.scrimplb.proxy.spec.AdminState;
 import java.util.Optional;
 
 /**
- * What an operator decided about an endpoint.
+ * The state and weight that an operator has set for an endpoint.
  *
- * @param weight replaces the one that was announced, 0 to 1000; empty to keep that
+ * @param weight a weight from 0 to 1000 that overrides the announced weight, or empty to keep the announced weight
  */
 public record EndpointOverride(AdminState state, Optional<Integer> weight) {
     public static final EndpointOverride NONE = new EndpointOverride(AdminState.ENABLED, Optional.empty());

@@ -13,24 +13,30 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A service that logs users in, from {@code logins}. Only the operator defines one.
+ * An authentication service configured under {@code logins}. Only the operator can define logins.
  *
- * @param headers identity headers: the login sets them, and clients cannot
- * @param cookies beginnings of the names of its cookies, which no tenant gets
- * @param domains where it may be used, in lower case; {@code *.example.com} allowed
+ * @param headers the identity headers, which the login sets and clients cannot set
+ * @param cookies the name prefixes of the login's cookies, which are never forwarded to tenants
+ * @param domains the domains on which the login may be used, in lower case; wildcards such as {@code *.example.com} are
+ *     allowed
  */
 public record LoginConfig(String name, Kind kind, List<String> headers, List<String> cookies, List<String> domains) {
 
-    /** How the names of the load balancer's own session cookies begin. No application gets them. */
+    /**
+     * The name prefix of the load balancer's own session cookies. These cookies are never forwarded to applications.
+     */
     public static final String OWN_COOKIE = "scrimp_login";
 
-    /** {@link #OWN_COOKIE} by HTTP and by HTTPS. */
+    /** The variants of {@link #OWN_COOKIE} for HTTP and HTTPS. */
     public static final List<String> OWN_COOKIES = List.of(OWN_COOKIE, "__Host-" + OWN_COOKIE);
 
-    /** Finds the host of a URL that may have placeholders, without a dot at its end. */
+    /** Extracts the host, without a trailing dot, from a URL that may contain placeholders. */
     private static final Pattern HOST = Pattern.compile("^https?://(\\[[^]]+]|[\\w.-]*\\w)");
 
-    /** How the name of the upstream for a login's {@code url} begins. No application has a colon at this place of its name. */
+    /**
+     * The name prefix of upstreams that connect to an authentication service. No application name starts with this
+     * prefix, so these upstreams cannot collide with those of applications.
+     */
     public static final String UPSTREAM = "login:";
 
     public LoginConfig {
@@ -39,12 +45,17 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
         domains = List.copyOf(domains);
     }
 
-    /** Those of the {@link #headers} that no client may send to any application. */
+    /** Returns the {@link #headers} that clients may not send to any application. */
     public List<String> identityHeaders() {
         return headers.stream().filter(name -> !isCredential(name)).toList();
     }
 
-    /** The {@link #headers} that carry credentials. Clients need them to log in elsewhere, so they are removed only on the login's domains. */
+    /**
+     * Returns the entries of {@link #headers} that carry credentials: {@code Authorization} and {@code Cookie}.
+     *
+     * <p>These headers are removed from client requests only on the domains of this authentication service. On other
+     * domains, clients need them to authenticate with other applications.
+     */
     public List<String> credentialHeaders() {
         return headers.stream().filter(LoginConfig::isCredential).toList();
     }
@@ -53,22 +64,23 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
         return header.equalsIgnoreCase("Authorization") || header.equalsIgnoreCase("Cookie");
     }
 
-    /** How the load balancer talks to the service. */
+    /** The protocol that the load balancer uses with the service. */
     public sealed interface Kind {}
 
     /**
-     * Forward auth: the service judges each request.
+     * Forward authentication, in which the service authorizes each request.
      *
-     * @param application the operator's application that answers {@code url}; empty to connect to the host in it
-     * @param signIn where a browser goes if the service answers 401; empty to pass that answer on
+     * @param application the operator's application that serves {@code url}, or empty to connect to the host in the URL
+     * @param signIn the URL to which browsers are redirected if the service responds with 401, or empty to forward that
+     *     response
      */
     public record Forward(URI url, Optional<String> application, Optional<String> signIn) implements Kind {}
 
     /**
-     * OpenID Connect: the load balancer keeps the session.
+     * OpenID Connect, in which the load balancer manages the session.
      *
-     * @param ca the authorities of the provider's certificate, as PEM; empty for those that Java trusts
-     * @param scopes empty to choose among those that the provider offers
+     * @param ca the CA certificates for verifying the provider, in PEM format, or empty to use Java's trust store
+     * @param scopes the scopes to request, or empty to choose from the scopes that the provider offers
      */
     public record Oidc(
             URI issuer,
@@ -83,7 +95,7 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
             scopes = List.copyOf(scopes);
         }
 
-        /** Whether a URL names this machine. */
+        /** Returns whether the URL's host is {@code localhost} or a loopback address. */
         public static boolean isLoopback(URI url) {
             String host = Objects.requireNonNullElse(url.getHost(), "");
             return host.equalsIgnoreCase("localhost")
@@ -98,7 +110,10 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
         }
     }
 
-    /** Whether its provider of OpenID Connect is neither on this machine nor in its domains, so that strangers may have accounts there. */
+    /**
+     * Returns whether users sign in through a third-party OpenID Connect provider, where outsiders may have accounts
+     * too. A provider counts as third-party if its host is neither a loopback address nor covered by {@code domains}.
+     */
     public boolean hasForeignProvider() {
         return kind instanceof Oidc oidc
                 && !Oidc.isLoopback(oidc.issuer())
@@ -107,12 +122,12 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
                                 && Claims.covers(domain, oidc.issuer().getHost().toLowerCase(Locale.ROOT)));
     }
 
-    /** Whether the service is this application of the operator. */
+    /** Returns whether this login service is provided by the operator's application with the given name. */
     public boolean isServedBy(String application) {
         return kind instanceof Forward forward && forward.application().equals(Optional.of(application));
     }
 
-    /** The hosts at which the load balancer or browsers reach the service, in lower case. */
+    /** Returns the hosts at which the load balancer or browsers reach the service, in lower case. */
     public List<String> hosts() {
         Stream<String> urls = kind instanceof Forward forward
                 ? Stream.concat(Stream.of(forward.url().toString()), forward.signIn().stream())
@@ -122,7 +137,10 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
                 .toList();
     }
 
-    /** Whether it may be used for a host in lower case, or for all hosts of a wildcard. */
+    /**
+     * Returns whether this login may be used for the given lower-case host. For a wildcard, the login must cover all
+     * matching hosts.
+     */
     public boolean covers(String host) {
         for (String domain : domains) {
             if (Claims.covers(domain, host)) {

@@ -6,12 +6,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The reason why an {@code auth} filter cannot use the login that it names, so that clients get 503. The registry reports it for running
- * applications, and the checks of a file or a document warn about it in advance.
+ * Explains why an {@code auth} filter cannot use the authentication service that it names, and therefore responds with
+ * 503. The explanation appears in validation warnings and in the problems reported for running applications.
  */
 public record LoginMisfit(String fault, String remedy) {
 
-    /** What keeps the filter from using its login on any host. */
+    /**
+     * Returns the reason why the filter cannot use the login, if any. Only reasons that apply to every host are
+     * checked.
+     */
     public static Optional<LoginMisfit> of(AuthSpec auth, Optional<LoginConfig> named) {
         if (named.isEmpty()) {
             return Optional.of(new LoginMisfit(
@@ -33,16 +36,16 @@ public record LoginMisfit(String fault, String remedy) {
         return Optional.empty();
     }
 
-    /** For the hosts that a login does not cover. */
+    /** Returns the problem to report for hosts outside the login's domains. */
     public static LoginMisfit outside(LoginConfig login) {
         return new LoginMisfit(
                 "uses the login " + login.name() + " outside its domains", "add the domain to the login's domains");
     }
 
     /**
-     * One line for each of these filters that would give 503.
+     * Returns a message for each {@code auth} filter that cannot use the authentication service that it names.
      *
-     * @param hosts those of the application, as far as they are known
+     * @param hosts the application's hosts, as far as they are known
      */
     public static List<String> among(List<FilterSpec> filters, Collection<String> hosts, List<LoginConfig> logins) {
         return filters.stream()
@@ -64,7 +67,7 @@ public record LoginMisfit(String fault, String remedy) {
                         .map(host -> "auth " + outside(login).text("clients of " + host))));
     }
 
-    /** The end of a sentence about the filter. */
+    /** Describes the problem and its remedy. The text completes a sentence whose subject is the filter. */
     private String text(String clients) {
         return fault + ", so " + clients + " get 503: " + remedy;
     }

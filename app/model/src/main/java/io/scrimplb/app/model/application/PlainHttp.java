@@ -3,8 +3,11 @@ package io.scrimplb.app.model.application;
 import io.scrimplb.proxy.spec.FilterSpec;
 
 /**
- * Stands among the filters of an application that sets {@code plain-http}, so that it still holds while the application has no endpoint:
- * browsers would remember a redirect. The registry turns it into routes. The proxy never gets it.
+ * A marker in the filter list of an application that sets {@code plain-http}. The registry converts the marker into
+ * routes and never passes it to the proxy.
+ *
+ * <p>The setting is stored as a filter because filters stay in effect while an application has no endpoints. Otherwise
+ * HTTP requests would be redirected to HTTPS during an outage, and browsers would cache that redirect.
  */
 public enum PlainHttp implements FilterSpec {
     WANTED

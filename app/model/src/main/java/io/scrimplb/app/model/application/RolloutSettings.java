@@ -7,14 +7,15 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * How a version of an application gets requests.
+ * The settings that control how requests are routed to a version of an application.
  *
- * @param gate false if it is compatible with all versions
- * @param prefer which of the versions that may serve gets the requests; has no effect with a canary
- * @param canary share of the clients for a new version in percent, 0 to 100; empty for no canary
- * @param canaryKey tells clients apart
- * @param pin header or cookie in which a request may name a version; empty for none
- * @param automatic how to promote and roll back without a person; replaces {@code canary}. Empty if only people decide
+ * @param gate false if the version is compatible with all other versions
+ * @param prefer which of the eligible versions receives the requests; ignored if there is a canary
+ * @param canary the percentage of clients that are sent to a new version, from 0 to 100, or empty for no canary
+ * @param canaryKey the key that identifies a client
+ * @param pin the header or cookie with which a request can select a version, if any
+ * @param automatic the settings for automatic promotion and rollback, which override {@code canary}; empty for a manual
+ *     rollout
  */
 public record RolloutSettings(
         boolean gate,
@@ -23,11 +24,13 @@ public record RolloutSettings(
         HashKey canaryKey,
         Optional<HashKey> pin,
         Optional<Automatic> automatic) {
-    /** Compatible versions serve side by side, and others wait. */
+    /** By default, compatible versions serve requests side by side, and incompatible versions wait. */
     public static final RolloutSettings DEFAULT = new RolloutSettings(
             true, Prefer.NONE, OptionalInt.empty(), HashKey.CLIENT, Optional.empty(), Optional.empty());
 
-    /** Which version gets the requests. The others take only those that it cannot. */
+    /**
+     * Selects the preferred version. Other versions receive only the requests that the preferred version cannot take.
+     */
     public enum Prefer {
         NONE,
         HIGHER,
@@ -35,20 +38,23 @@ public record RolloutSettings(
     }
 
     /**
-     * When a new version gets more clients, and when none.
+     * The criteria for advancing or rolling back an automatic rollout.
      *
-     * @param steps shares of the clients in percent, ascending, each from 1 to 99; not empty. After the last one, the version is promoted
-     * @param stepTime least duration of a step
-     * @param minRequests least number of requests that each of the two versions must have had in a step
-     * @param maxExtraErrors percentage points by which its share of failed requests may be higher
-     * @param maxExtraLatency percent by which its median response time may be longer
+     * @param steps the percentages of clients in ascending order, each from 1 to 99; never empty. The new version is
+     *     promoted after the last step
+     * @param stepTime the minimum duration of a step
+     * @param minRequests the minimum number of requests that each of the two versions must receive during a step
+     * @param maxExtraErrors the allowed increase in the new version's error rate, in percentage points
+     * @param maxExtraLatency the allowed increase in the new version's median response time, in percent
      */
     public record Automatic(
             List<Integer> steps, Duration stepTime, int minRequests, int maxExtraErrors, int maxExtraLatency) {
-        /** The largest number of steps. */
         public static final int MAX_STEPS = 10;
 
-        /** Drops steps that are out of range and sorts the others, because a member with a join token may announce unchecked steps. */
+        /**
+         * Drops out-of-range steps and sorts the rest. The steps may come from another cluster member, which cannot be
+         * trusted to have validated them.
+         */
         public Automatic {
             List<Integer> valid = steps.stream()
                     .filter(step -> step > 0 && step < 100)
@@ -63,7 +69,9 @@ public record RolloutSettings(
         return canary.isPresent() || automatic.isPresent();
     }
 
-    /** The share of a new version in percent, after so many steps; empty for no canary. */
+    /**
+     * Returns the percentage of clients that a new version receives at the given step, or empty if there is no canary.
+     */
     public OptionalInt canary(int step) {
         return automatic
                 .map(plan -> OptionalInt.of(plan.steps.get(Math.min(step, plan.steps.size() - 1))))

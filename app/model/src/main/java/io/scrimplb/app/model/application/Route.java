@@ -1,29 +1,30 @@
 package io.scrimplb.app.model.application;
 
 /**
- * One way by which clients reach an application. Parts that do not apply to its kind are made empty, so that two routes
- * are equal if they match the same traffic. Immutable.
+ * A route through which clients reach an application. Components that do not apply to the route's kind are cleared, so
+ * that two routes are equal if they match the same traffic. Immutable.
  *
- * @param port the port at which the load balancer listens, from 0 to 65535, or {@link #UNKNOWN_PORT}
- * @param host a name, an address, {@code *.example.com}, or {@code *} for any; empty if the route takes a whole port
- * @param path a prefix such as {@code /cart}; empty if the route is not for HTTP
+ * @param port the port on which the load balancer listens, from 0 to 65535, or {@link #UNKNOWN_PORT}
+ * @param host a name, an address, {@code *.example.com}, or {@code *} for any host; empty if the route occupies a whole
+ *     port
+ * @param path a prefix such as {@code /cart}; empty for routes other than HTTP
  */
 public record Route(Kind kind, int port, String host, String path) {
-    /** The port of a route as a backend sees it, if the backend leaves the choice to the load balancers. */
+    /** The placeholder that a backend uses if it lets the load balancers choose the port. */
     public static final int UNKNOWN_PORT = -1;
 
-    /** What is forwarded. */
+    /** The kind of traffic that a route forwards. */
     public enum Kind {
-        /** Single requests. */
+        /** Individual HTTP requests. */
         HTTP,
         /** All connections to a port. */
         TCP,
-        /** TLS connections by the requested name, without decrypting them. */
+        /** TLS connections, which are routed by the requested server name without being decrypted. */
         PASSTHROUGH,
         /** All datagrams to a port. */
         UDP;
 
-        /** Whether such a route leaves no room for other routes on its port. */
+        /** Returns whether a route of this kind needs exclusive use of its port. */
         public boolean takesWholePort() {
             return this == TCP || this == UDP;
         }
@@ -34,15 +35,15 @@ public record Route(Kind kind, int port, String host, String path) {
         path = kind == Kind.HTTP ? path : "";
     }
 
-    /** The route for everything that arrives at a TCP port or a UDP port. */
+    /** Returns the route that matches all traffic on a TCP or UDP port. */
     public static Route wholePort(int port, boolean udp) {
         return new Route(udp ? Kind.UDP : Kind.TCP, port, "", "");
     }
 
     /**
-     * The route as a client would write it, such as {@code https://shop.example.com/cart}. The port must be known.
+     * Formats the route as a URL, such as {@code https://shop.example.com/cart}. The port must be known.
      *
-     * @param tls whether the port speaks HTTPS; matters only to routes for HTTP
+     * @param tls whether the port uses HTTPS; relevant only for HTTP routes
      */
     public String url(boolean tls) {
         return switch (kind) {
@@ -53,7 +54,10 @@ public record Route(Kind kind, int port, String host, String path) {
         };
     }
 
-    /** The route as messages and the status show it, such as {@code :443 shop.example.com/cart} or {@code :5432 tcp}. */
+    /**
+     * Formats the route for messages and status output, such as {@code :443 shop.example.com/cart} or {@code :5432
+     * tcp}.
+     */
     @Override
     public String toString() {
         String target = switch (kind) {

@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * When and how an idle application is stopped. Only its own machine knows this.
+ * The settings for stopping an idle application. They are known only to the machine that runs the application.
  *
- * @param after time without requests and connections
- * @param unit name of its systemd service, with {@code .service}; empty for a container
+ * @param after how long the application must have had no requests or connections
+ * @param unit the name of the application's systemd unit, including {@code .service}; empty for a container
  */
 public record SleepConfig(Duration after, Optional<String> unit) {}

@@ -6,30 +6,40 @@ import org.semver4j.range.RangeList;
 import org.semver4j.range.RangeListFactory;
 
 /**
- * An entry of {@code compatible-with}: a range as npm writes it, such as {@code 2.3.x} or {@code >=2.3.0 <2.5.0}, or one version as it is
- * announced. Thread-safe.
+ * An entry of {@code compatible-with}. It is either a range in npm syntax, such as {@code 2.3.x} or {@code >=2.3.0
+ * <2.5.0}, or a single version exactly as announced. Thread-safe.
  */
 public final class VersionRange {
     private static final String VERSION = "v?(?:[0-9]{1,9}|[xX*])(?:\\.(?:[0-9]{1,9}|[xX*])){0,2}(?:-[0-9A-Za-z.-]+)?";
     private static final String BOUND = "(?:[<>]=?|[=~^])? ?" + VERSION;
     private static final String BOUNDS = "(?:" + VERSION + " - " + VERSION + "|" + BOUND + "(?: " + BOUND + ")?)";
 
-    /** The library skips what it does not understand, so a typing error would widen the range. */
+    /**
+     * Validates the syntax of a range. The library skips text that it cannot parse, so a typo would otherwise widen the
+     * range.
+     */
     private static final Pattern RANGE = Pattern.compile(BOUNDS + "(?: ?\\|\\| ?" + BOUNDS + ")*");
 
     private static final Pattern IDENTIFIER = Pattern.compile("[\\w.+/:@-]+");
 
     private final String text;
 
-    /** Read when it is needed, since most applications have only one version at a time. */
+    /**
+     * The parsed form of the range, or null until it is first needed. Most applications run only one version at a time,
+     * so their ranges are never evaluated.
+     */
     private volatile @Nullable RangeList range;
 
-    /** @param text one that is not {@linkplain #isValid valid} contains only the version with the same text */
+    /**
+     * Creates a range.
+     *
+     * @param text the range; if it is not {@linkplain #isValid valid}, it matches only the version with identical text
+     */
     public VersionRange(String text) {
         this.text = text;
     }
 
-    /** Whether a text is a range, or looks like one version. */
+    /** Returns whether the text is a range or looks like a single version. */
     public static boolean isValid(String text) {
         return RANGE.matcher(text).matches() || IDENTIFIER.matcher(text).matches();
     }
@@ -42,7 +52,8 @@ public final class VersionRange {
             return RANGE.matcher(text).matches()
                     && version.semantic().filter(range()::isSatisfiedBy).isPresent();
         } catch (RuntimeException beyondTheLibrary) {
-            // Such as a pre-release with a number of twenty digits.
+            // Treat the version as outside the range if the semver library throws, as it does for a pre-release with a
+            // twenty-digit number.
             return false;
         }
     }

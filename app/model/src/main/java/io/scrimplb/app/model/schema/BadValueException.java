@@ -1,6 +1,9 @@
 package io.scrimplb.app.model.schema;
 
-/** A text is not a value of the expected type. The message is one line that says what is expected. */
+/**
+ * Thrown if a string is not a valid value of the expected type. The message is a single line that says what is
+ * expected.
+ */
 public final class BadValueException extends Exception {
     private static final long serialVersionUID = 1;
     private final String reason;
@@ -10,7 +13,7 @@ public final class BadValueException extends Exception {
         this.reason = reason;
     }
 
-    /** The message, which is never null. */
+    /** Returns the message, which is never null. */
     public String reason() {
         return reason;
     }

@@ -3,16 +3,19 @@ package io.scrimplb.app.model.schema;
 import io.scrimplb.seed.io.JsonBinding;
 import java.lang.reflect.RecordComponent;
 
-/** The names of enum constants and record components in a configuration: lower case, with dashes. */
+/**
+ * Converts the names of enum constants and record components to the form used in the configuration, which is lower case
+ * with dashes.
+ */
 public final class ConfigNames {
     private ConfigNames() {}
 
-    /** For example, {@code round-robin} for {@code ROUND_ROBIN}. */
+    /** Returns the configuration name of a constant, such as {@code round-robin} for {@code ROUND_ROBIN}. */
     public static String of(Enum<?> constant) {
         return JsonBinding.label(constant);
     }
 
-    /** For example, {@code cool-down} for {@code coolDown}. */
+    /** Returns the configuration name of a component, such as {@code cool-down} for {@code coolDown}. */
     public static String of(RecordComponent component) {
         return JsonBinding.kebabCase(component.getName());
     }

@@ -7,30 +7,32 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A part of a document, before it is checked against a schema. Knows where it was written. */
+/**
+ * A node of a parsed document that has not yet been validated against a schema. Each node records its source location.
+ */
 public sealed interface ConfigNode {
     ValueOrigin origin();
 
-    /** What messages call it, such as {@code a list}. */
+    /** Returns a description of this node for messages, such as {@code a list}. */
     String label();
 
-    /** The same part, as if all of it were written at one place. */
+    /** Returns a copy in which this node and all its descendants have the given origin. */
     ConfigNode from(ValueOrigin place);
 
-    /** How a scalar was written. */
+    /** The syntactic type of a scalar. */
     enum Kind {
         TEXT,
         NUMBER,
         BOOLEAN,
         NULL,
-        /** Invalid, and already reported. */
+        /** An invalid value whose error has already been reported. */
         REPORTED
     }
 
     /**
      * A string, number, boolean or null.
      *
-     * @param text as written, without quotes
+     * @param text the value as written, without quotes
      */
     record Scalar(ValueOrigin origin, Kind kind, String text) implements ConfigNode {
         public static Scalar of(ValueOrigin origin, String text) {
@@ -54,7 +56,7 @@ public sealed interface ConfigNode {
             elements = List.copyOf(elements);
         }
 
-        /** A list that is written without brackets, as in environment variables: elements are separated by commas. */
+        /** Parses a comma-separated list without brackets, as used in environment variables. */
         public static Sequence ofCommaSeparated(String text, ValueOrigin origin) {
             List<ConfigNode> elements = new ArrayList<>();
             if (!text.isBlank()) {
@@ -80,7 +82,7 @@ public sealed interface ConfigNode {
     /**
      * An object.
      *
-     * @param entries in the order written
+     * @param entries the entries in document order
      */
     record Mapping(ValueOrigin origin, Map<String, Entry> entries) implements ConfigNode {
         public Mapping {
@@ -91,14 +93,14 @@ public sealed interface ConfigNode {
             return new Mapping(origin, Map.of());
         }
 
-        /** An object that is not written in a file. */
+        /** Creates an object from values instead of parsing it from a file. */
         public static Mapping of(ValueOrigin origin, Map<String, ? extends ConfigNode> values) {
             Map<String, Entry> entries = new LinkedHashMap<>();
             values.forEach((name, value) -> entries.put(name, new Entry(value.origin(), value)));
             return new Mapping(origin, entries);
         }
 
-        /** The value of a key, if it has this type. */
+        /** Returns the value of the key if it is a node of the given type. */
         public <T extends ConfigNode> Optional<T> find(Key<?> key, Class<T> type) {
             return Optional.ofNullable(entries.get(key.name()))
                     .map(Entry::value)
@@ -106,7 +108,7 @@ public sealed interface ConfigNode {
                     .map(type::cast);
         }
 
-        /** A copy without this key. */
+        /** Returns a copy without the given key. */
         public Mapping without(String key) {
             Map<String, Entry> others = new LinkedHashMap<>(entries);
             others.remove(key);
@@ -127,6 +129,6 @@ public sealed interface ConfigNode {
         }
     }
 
-    /** The value of a key, and where the key was written. */
+    /** The value of a key, together with the key's source location. */
     record Entry(ValueOrigin keyOrigin, ConfigNode value) {}
 }

@@ -12,7 +12,7 @@ public record ConfigProblem(ValueOrigin origin, String path, String message, boo
     public ConfigProblem(ValueOrigin origin, String path, String message) {
         this(origin, path, message, false);
     }
-    /** One line: {@code file:line:column path: message}. */
+    /** Formats the problem as {@code file:line:column path: message}. */
     @Override
     public String toString() {
         String place = origin instanceof ValueOrigin.Default ? "" : origin.toString();

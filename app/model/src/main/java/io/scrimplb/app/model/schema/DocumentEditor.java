@@ -18,22 +18,23 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes single values in the text of a YAML or JSON document, and leaves the rest of the text as it is, including its comments.
+ * Changes individual values in the text of a YAML or JSON document, preserving its comments and layout. Not
+ * thread-safe.
  *
- * <p>Neither parser can write a document back with its layout, so this class replaces only the characters of the value. After each change, it
- * parses the result and compares it with the intended content. If a layout is too unusual, the change is therefore refused rather than made
- * wrongly. Not thread-safe.
+ * <p>The YAML and JSON libraries lose the layout when they write a document, so this class edits the text directly. An
+ * unusual layout could make such an edit go wrong. Each result is therefore parsed again, and the edit is rejected
+ * unless the content is as intended.
  */
 public final class DocumentEditor {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
     private static final String INDENT = "  ";
 
-    /** Strings that mean the same in YAML without quotes, even between brackets. */
+    /** Matches strings that need no quotes in YAML, even inside brackets. */
     private static final Pattern PLAIN = Pattern.compile("(?!(?i:null|true|false)$)[\\w/][\\w./-]*");
 
     private static final Pattern ONLY_COMMENT = Pattern.compile("\\s*((#|//).*)?\\s*");
 
-    /** The document cannot be parsed, or cannot be changed without rewriting other parts of it. */
+    /** Thrown if the document cannot be parsed, or cannot be changed without rewriting other parts of it. */
     public static final class UneditableException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -43,10 +44,10 @@ public final class DocumentEditor {
     }
 
     /**
-     * A value and its place in the text. Positions count characters from 0, and {@code end} is exclusive.
+     * A value and its position in the text. Positions are zero-based character offsets, and {@code end} is exclusive.
      *
-     * @param key its key; null for the root and in a list
-     * @param entryStart where its key begins; the same as {@code start} if it has no key
+     * @param key the value's key; null for the root and for list elements
+     * @param entryStart the offset of the key, or {@code start} if there is no key
      */
     private record Span(@Nullable String key, int entryStart, int start, int end, JsonNode value, List<Span> children) {
         @Nullable
@@ -68,8 +69,10 @@ public final class DocumentEditor {
     private Span root;
 
     /**
-     * @param text a document that {@link DocumentParser} accepts, which also limits its size and depth
-     * @throws UneditableException if it is not an object or a list
+     * Creates an editor for a document.
+     *
+     * @param text a document that {@link DocumentParser} accepts, which guarantees a limited size and depth
+     * @throws UneditableException if the document is neither an object nor a list
      */
     public DocumentEditor(String text, boolean yaml) throws UneditableException {
         this.yaml = yaml;
@@ -88,7 +91,7 @@ public final class DocumentEditor {
         return text;
     }
 
-    /** Returns a copy of the value at a path, or a missing node. Numbers and booleans are strings in it. */
+    /** Returns a copy of the value at a path, or a missing node. Numbers and booleans are represented as strings. */
     public JsonNode get(JsonPointer path) {
         return root.value.at(path).deepCopy();
     }
@@ -125,9 +128,10 @@ public final class DocumentEditor {
     }
 
     /**
-     * As {@link #set}, but changes only those parts of an object or a list that differ, so that the comments between the others are kept.
+     * Sets a value like {@link #set}, but rewrites only the entries of an object or list that differ. This preserves
+     * the comments between unchanged entries.
      *
-     * @throws UneditableException if the change cannot be made; a part of it may then have been made
+     * @throws UneditableException if the change cannot be made; it may then have been partially applied
      */
     public void update(JsonPointer path, JsonNode value) throws UneditableException {
         JsonNode present = get(path);
@@ -147,7 +151,10 @@ public final class DocumentEditor {
         }
     }
 
-    /** Inserts and removes elements around those that have a counterpart in the new list, so that these stay with their comments. */
+    /**
+     * Updates a list by inserting and removing elements. Elements that have a counterpart in the new list stay in place
+     * and keep their comments.
+     */
     private void updateList(JsonPointer path, JsonNode value) throws UneditableException {
         JsonNode wanted = asText(value);
         int index = 0;
@@ -233,7 +240,8 @@ public final class DocumentEditor {
             ((ArrayNode) container).remove(path.last().getMatchingIndex());
         }
         if (isBlock(parent) && container.isEmpty() && !path.head().matches()) {
-            // Without brackets, YAML has no way to write an empty list or object.
+            // The last entry was removed, so write [] or {}. YAML's indented block style cannot express an empty list
+            // or object.
             set(path.head(), container);
         } else {
             accept(isBlock(parent) ? withoutBlockEntry(parent, child) : withoutFlowEntry(parent, child), expected);
@@ -249,7 +257,8 @@ public final class DocumentEditor {
                 return;
             }
         } catch (UneditableException broken) {
-            // Reported below, because the author's text was valid.
+            // The edit produced invalid syntax. The original text was valid, so report an unsupported layout below
+            // instead of a syntax error.
         }
         throw new UneditableException("its layout is too unusual to be changed automatically");
     }
@@ -286,7 +295,8 @@ public final class DocumentEditor {
         int start = child.key == null ? text.lastIndexOf('-', child.start - 1) : child.entryStart;
         int next = parent.children.indexOf(child) + 1;
         if (!text.substring(lineStart(start), start).isBlank() && next < parent.children.size()) {
-            // The first key of an element shares its line with the dash.
+            // This is the first key of a list element, on the same line as the element's dash. Keep the dash and move
+            // the next key up.
             return text.substring(0, start) + text.substring(parent.children.get(next).entryStart);
         }
         return text.substring(0, lineStart(start))
@@ -379,7 +389,7 @@ public final class DocumentEditor {
         return path.matches() ? value : NODES.objectNode().set(path.getMatchingProperty(), nest(path.tail(), value));
     }
 
-    /** Returns a value as {@link #parse} would read it. */
+    /** Converts all non-null scalars in a value to strings, which is how {@link #parse} reads them. */
     private static JsonNode asText(JsonNode value) {
         if (value.isObject()) {
             ObjectNode object = NODES.objectNode();
@@ -405,7 +415,8 @@ public final class DocumentEditor {
                 return parsed;
             }
         } catch (IOException invalid) {
-            // The parser's message may quote a secret. Reading the file as a configuration gives a safe one.
+            // The parser's message is dropped because it may quote a secret. Loading the file as a configuration
+            // produces a safe message.
         }
         throw new UneditableException("it has a syntax error");
     }
@@ -417,7 +428,8 @@ public final class DocumentEditor {
             JsonNode value =
                     parser.currentToken() == JsonToken.VALUE_NULL ? NODES.nullNode() : NODES.textNode(parser.getText());
             int end = position(source, parser.currentLocation().getCharOffset());
-            // A scalar that spans several lines includes the line breaks after it.
+            // Trim trailing whitespace, because the parser counts the line breaks after a multi-line scalar as part of
+            // it.
             while (end > start && Character.isWhitespace(source.charAt(end - 1))) {
                 end--;
             }
@@ -446,7 +458,10 @@ public final class DocumentEditor {
         return new Span(key, entryStart, start, end, container, children);
     }
 
-    /** The YAML parser counts code points, and the JSON parser counts characters. */
+    /**
+     * Converts a parser offset to a string index. The YAML parser counts code points, whereas the JSON parser counts
+     * characters.
+     */
     private int position(String source, long offset) {
         return yaml ? source.offsetByCodePoints(0, (int) offset) : (int) offset;
     }

@@ -29,7 +29,7 @@ public final class DocumentParser {
     /** Limits the recursion. No useful file is nested this deep. */
     static final int MAX_DEPTH = 50;
 
-    /** Messages of the YAML parser that users may not understand, and what to say instead. */
+    /** Maps obscure messages of the YAML parser to clearer replacements. */
     private static final Map<String, String> YAML_ERRORS = Map.of(
             "mapping values are not allowed here",
             "unexpected ':'; check the indentation, or put the value in quotes",
@@ -49,9 +49,9 @@ public final class DocumentParser {
     private final StreamReadConstraints limits;
 
     /**
-     * For a document that others may have written, within {@link JsonLimits#SETTINGS_TOKENS}.
+     * Creates a parser for untrusted documents, which are limited to {@link JsonLimits#SETTINGS_TOKENS} tokens.
      *
-     * @param name name of the file, for messages
+     * @param name the file name to use in messages
      */
     public DocumentParser(String name, ProblemList problems) {
         this(name, problems, JsonLimits.tokens(JsonLimits.SETTINGS_TOKENS).build());
@@ -63,18 +63,18 @@ public final class DocumentParser {
         this.limits = limits;
     }
 
-    /** For the configuration of this process itself, which may be of any size. */
+    /** Creates a parser for this process's own configuration, which may be of any size. */
     public static DocumentParser unlimited(String name, ProblemList problems) {
         return new DocumentParser(name, problems, StreamReadConstraints.defaults());
     }
 
-    /** Whether the name ends in {@code .yaml} or {@code .yml}. All other files are JSON. */
+    /** Returns whether the file name ends in {@code .yaml} or {@code .yml}. All other files are treated as JSON. */
     public static boolean isYaml(String fileName) {
         String lower = fileName.toLowerCase(Locale.ROOT);
         return lower.endsWith(".yaml") || lower.endsWith(".yml");
     }
 
-    /** Parses a document. Returns empty if its syntax is wrong, which is reported. */
+    /** Parses a document. On a syntax error, reports the problem and returns empty. */
     public Optional<ConfigNode> parse(String text, boolean yaml) {
         JsonFactory factory = factory(yaml);
         factory.setStreamReadConstraints(limits);
@@ -118,7 +118,7 @@ public final class DocumentParser {
             throw new TooDeep(origin);
         }
         if (parser instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
-            // The message leaves out the name: it may be a secret that starts with a star.
+            // The message omits the alias name, because it may really be a secret that starts with an asterisk.
             problems.add(
                     origin,
                     "",
@@ -131,7 +131,8 @@ public final class DocumentParser {
             case VALUE_NULL -> new ConfigNode.Scalar(origin, ConfigNode.Kind.NULL, "null");
             case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
                 new ConfigNode.Scalar(origin, ConfigNode.Kind.NUMBER, parser.getText());
-            // In YAML 1.1, 'off' is a boolean. Here it is a value of some keys.
+            // Accept only "true" and "false" as booleans. YAML 1.1 also treats words such as "off" as booleans, but
+            // some keys need them as strings.
             case VALUE_TRUE, VALUE_FALSE ->
                 new ConfigNode.Scalar(
                         origin,
@@ -171,7 +172,11 @@ public final class DocumentParser {
         return at(parser.currentTokenLocation());
     }
 
-    /** @param location null if the parser does not tell, as for a number with a thousand digits */
+    /**
+     * Converts a parser location to an origin.
+     *
+     * @param location null if the parser reports no location, as happens for a number with a thousand digits
+     */
     private ValueOrigin at(@Nullable JsonLocation location) {
         return location == null
                 ? new ValueOrigin.InFile(name, 0, 0)
@@ -184,7 +189,8 @@ public final class DocumentParser {
                     at(bad.getLocation()), "", "not valid " + (yaml ? "YAML: " : "JSON: ") + JsonErrorText.text(bad));
             return;
         }
-        // The other lines of the message quote the document, which may contain secrets.
+        // Use only the first line of the parser's message. The other lines quote the document, which may contain
+        // secrets.
         String problem = marked.getProblem().lines().findFirst().orElse("unreadable");
         String message = YAML_ERRORS.entrySet().stream()
                 .filter(known -> problem.startsWith(known.getKey()))
@@ -200,7 +206,7 @@ public final class DocumentParser {
                 "not valid YAML: " + message);
     }
 
-    /** Ends the recursion. */
+    /** Aborts parsing when the document is nested too deeply. */
     private static final class TooDeep extends IOException {
         private static final long serialVersionUID = 1;
 

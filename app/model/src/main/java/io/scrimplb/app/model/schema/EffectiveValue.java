@@ -1,11 +1,11 @@
 package io.scrimplb.app.model.schema;
 
 /**
- * A value that applies, and where it comes from.
+ * The effective value of a key, together with its origin.
  *
- * @param path full name of the key
+ * @param path the full name of the key
  * @param text the value, masked if it is a secret
- * @param fingerprint of a masked value, to tell whether it has changed; never shown
+ * @param fingerprint a hash that is used to detect changes to a masked value; never displayed
  */
 public record EffectiveValue(String path, String text, ValueOrigin origin, int fingerprint) {
     /** The text of a key that has neither a value nor a default. */
@@ -15,7 +15,7 @@ public record EffectiveValue(String path, String text, ValueOrigin origin, int f
         this(path, text, origin, 0);
     }
 
-    /** Whether the full name {@code path} is that of {@code key}, or of a value inside it. */
+    /** Returns whether {@code path} is the full name of {@code key} or of a value nested inside it. */
     public static boolean isWithin(String path, String key) {
         return path.startsWith(key)
                 && (path.length() == key.length()
@@ -23,7 +23,7 @@ public record EffectiveValue(String path, String text, ValueOrigin origin, int f
                         || path.charAt(key.length()) == '[');
     }
 
-    /** {@code path = text  # origin}. */
+    /** Formats the value as {@code path = text # origin}. */
     @Override
     public String toString() {
         return path + " = " + text + "  # " + origin;

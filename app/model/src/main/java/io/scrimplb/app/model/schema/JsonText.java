@@ -11,14 +11,14 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.util.Map;
 
-/** Writes a part of a document as JSON in ASCII, so that another process can read it with the same schema. */
+/** Serializes a document node as ASCII-only JSON, so that another process can read it with the same schema. */
 public final class JsonText {
     private static final JsonFactory FACTORY =
             new JsonFactoryBuilder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
 
     private JsonText() {}
 
-    /** The part in one line, without comments. */
+    /** Returns the node as a single line of JSON without comments. */
     public static String of(ConfigNode node) {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = FACTORY.createGenerator(text)) {
@@ -48,7 +48,7 @@ public final class JsonText {
         }
     }
 
-    /** Numbers become strings: in YAML they may have a form that JSON does not know. */
+    /** Writes a scalar. Numbers are written as strings, because YAML allows number formats that are invalid in JSON. */
     private static void write(Scalar scalar, JsonGenerator json) throws IOException {
         switch (scalar.kind()) {
             case BOOLEAN -> json.writeBoolean(Boolean.parseBoolean(scalar.text()));

@@ -4,16 +4,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A key of the configuration.
+ * The definition of a configuration key.
  *
- * @param type type of its value
- * @param defaultText default as a user would write it, lists separated by commas; empty if there is none
- * @param required whether its object is invalid without it
+ * @param type the type of the value
+ * @param defaultText the default as a user would write it, with commas between list elements; empty if there is no
+ *     default
+ * @param required whether the enclosing object must contain the key
  * @param secret whether the value is masked wherever it is shown
- * @param protects whether null is an error, because a value that was left blank would open something
- * @param doc what the key does, in one sentence, for the reference page
- * @param aliases other names that are accepted
- * @param <T> the Java type that its value is converted to
+ * @param protects whether null is an error, because leaving the value blank would remove a protection
+ * @param doc a one-sentence description for the reference page
+ * @param aliases alternative names for the key
+ * @param <T> the Java type that the value is converted to
  */
 public record Key<T>(
         String name,
@@ -24,7 +25,7 @@ public record Key<T>(
         boolean protects,
         String doc,
         List<String> aliases) {
-    /** An optional key without a default. */
+    /** Creates an optional key without a default. */
     public static <T> Key<T> of(String name, ValueType<T> type, String doc) {
         return new Key<>(name, type, Optional.empty(), false, false, false, doc, List.of());
     }
@@ -33,7 +34,7 @@ public record Key<T>(
         return new Key<>(name, type, Optional.of(text), required, secret, protects, doc, aliases);
     }
 
-    /** The same key of an application, for which the load balancer's value is the default. */
+    /** Returns the per-application variant of this key, which defaults to the load balancer's value. */
     public Key<T> inherited() {
         return new Key<>(
                 name,
@@ -66,7 +67,7 @@ public record Key<T>(
         return new Key<>(name, type, defaultText, required, secret, protects, doc, List.of(others));
     }
 
-    /** Whether this is the key's name or an alias. */
+    /** Returns whether the given name is this key's name or one of its aliases. */
     public boolean matches(String written) {
         return name.equals(written) || aliases.contains(written);
     }

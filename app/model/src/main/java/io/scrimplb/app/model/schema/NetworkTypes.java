@@ -54,7 +54,10 @@ public final class NetworkTypes {
 
     public static final ScalarType<HostPort> HOST_PORT = new ScalarType<>("host:port", text -> hostPort(text, PORT));
 
-    /** Kept as written, because the default port depends on where it is used. */
+    /**
+     * A host with an optional port. The value is kept as a string, because the default port depends on where it is
+     * used.
+     */
     public static final ScalarType<String> HOST_OPTIONAL_PORT = new ScalarType<>("host or host:port", text -> {
         String bare = IpLiteral.withoutBrackets(text).toLowerCase(Locale.ROOT);
         if (literal(text).isEmpty() && !HOST.matcher(bare).matches()) {
@@ -63,7 +66,7 @@ public final class NetworkTypes {
         return text;
     });
 
-    /** Empty for {@code off}. */
+    /** A host and port to listen on. The value {@code off} is parsed as empty. */
     public static final ScalarType<Optional<HostPort>> ADMIN_ADDRESS = new ScalarType<>(
             "host:port or off",
             text -> text.equalsIgnoreCase("off") ? Optional.empty() : Optional.of(hostPort(text, BIND_PORT)));
@@ -86,7 +89,7 @@ public final class NetworkTypes {
         return name;
     });
 
-    /** A host name with an optional port, for the header {@code Host}. */
+    /** A host name with an optional port, for the {@code Host} header. */
     public static final ScalarType<String> HOST_HEADER = new ScalarType<>("host name", text -> {
         String name = text.replaceFirst(":[0-9]{1,5}$", "");
         return EXACT_DOMAIN.parse(name) + text.substring(name.length());
@@ -112,7 +115,7 @@ public final class NetworkTypes {
 
     private NetworkTypes() {}
 
-    /** Whether a host can only be this machine. Judges by its name and does not ask a name server. */
+    /** Returns whether the host is {@code localhost} or a loopback address. Performs no DNS lookup. */
     public static boolean isLoopback(String host) {
         return host.equalsIgnoreCase("localhost")
                 || literal(host).filter(InetAddress::isLoopbackAddress).isPresent();
@@ -145,7 +148,10 @@ public final class NetworkTypes {
         });
     }
 
-    /** An IP address, with or without brackets. Empty for anything else, including IPv4 with leading zeros, which may mean octal. */
+    /**
+     * Parses an IP address, with or without brackets. Returns empty for any other text, including IPv4 addresses with
+     * leading zeros, which could be read as octal.
+     */
     private static Optional<InetAddress> literal(String text) {
         String bare = IpLiteral.withoutBrackets(text);
         return IpLiteral.parse(text).filter(address -> bare.contains(":") || bare.equals(address.getHostAddress()));
@@ -173,7 +179,8 @@ public final class NetworkTypes {
             name = name.substring(0, name.length() - 1);
         }
         try {
-            // Most names need no conversion, whose tables take long to load.
+            // Convert the name to ASCII only if it is not already a valid host name, because the IDN conversion tables
+            // are slow to load.
             name = (HOST.matcher(name).matches() ? name : IDN.toASCII(name, IDN.ALLOW_UNASSIGNED))
                     .toLowerCase(Locale.ROOT);
         } catch (IllegalArgumentException bad) {

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Collects problems, so that a user sees all of them at once. Not thread-safe. */
 public final class ProblemList {
-    /** A broken file must not fill the terminal. */
+    /** Prevents the errors of a broken file from flooding the terminal. */
     static final int MAX_PROBLEMS = 100;
 
     private final List<ConfigProblem> problems = new ArrayList<>();
@@ -29,7 +29,10 @@ public final class ProblemList {
         add(values.origin(key), values.path(key), message);
     }
 
-    /** Whether further problems are only counted, so that nobody has to find good words for them. */
+    /**
+     * Returns whether the limit has been reached. Further problems are only counted, so callers need not build detailed
+     * messages.
+     */
     boolean isFull() {
         return problems.size() == MAX_PROBLEMS;
     }
@@ -38,7 +41,7 @@ public final class ProblemList {
         return problems.isEmpty();
     }
 
-    /** Problems in files in the order of their lines, then all others. */
+    /** Returns the problems found in files, sorted by line, followed by all other problems. */
     public List<ConfigProblem> list() {
         List<ConfigProblem> sorted = new ArrayList<>(problems);
         sorted.sort(Comparator.comparing(
@@ -51,7 +54,10 @@ public final class ProblemList {
         return List.copyOf(sorted);
     }
 
-    /** At most {@value #MAX_PROBLEMS} problems, and the number of further ones. */
+    /**
+     * Truncates a list to {@value #MAX_PROBLEMS} problems. If problems are omitted, appends an entry that says how
+     * many.
+     */
     public static List<ConfigProblem> shortened(List<ConfigProblem> all) {
         if (all.size() <= MAX_PROBLEMS) {
             return all;

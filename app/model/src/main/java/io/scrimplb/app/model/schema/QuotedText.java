@@ -6,7 +6,7 @@ import io.scrimplb.seed.io.VisibleCharacters;
 public final class QuotedText {
     /** Shown instead of a secret. */
     public static final String MASK = "********";
-    /** Longer texts are cut. */
+    /** Longer input is truncated. */
     private static final int MAX_CHARACTERS = 60;
 
     private QuotedText() {}
@@ -15,18 +15,20 @@ public final class QuotedText {
         return '"' + line(text) + '"';
     }
 
-    /** As {@link #quote}, without the quotes. */
+    /** Formats the text like {@link #quote}, but without the quotes. */
     public static String line(String text) {
         if (text.length() <= MAX_CHARACTERS) {
             return printable(text);
         }
-        // Half a character could not be sent to other members.
+        // Avoid cutting a surrogate pair in half. The result would be invalid Unicode, which cannot be sent to other
+        // cluster members.
         boolean splitsSurrogate = Character.isHighSurrogate(text.charAt(MAX_CHARACTERS - 1));
         return printable(text.substring(0, splitsSurrogate ? MAX_CHARACTERS - 1 : MAX_CHARACTERS)) + "…";
     }
 
     /**
-     * The whole text in one line. Characters that could control the terminal or reverse the text become question marks.
+     * Returns the text as a single line, without truncating it. Characters that could control the terminal or change
+     * the text direction are replaced with question marks.
      */
     public static String printable(String text) {
         StringBuilder shown = new StringBuilder(text.length());

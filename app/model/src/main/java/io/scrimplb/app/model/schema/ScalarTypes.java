@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
 
 /** Types for strings, numbers, durations, sizes, files and URLs. */
 public final class ScalarTypes {
-    /** Limit for all strings, so that announcements in the cluster stay small. */
+    /** The maximum length of any string, which keeps announcements in the cluster small. */
     public static final int MAX_TEXT_CHARACTERS = 4096;
-    /** Names appear in announcements and metric labels. */
+    /** Names are kept short because they appear in announcements and metric labels. */
     static final int MAX_NAME_CHARACTERS = 64;
 
     static final String EMPTY = "is empty; remove the key or give it a value";
@@ -33,7 +33,10 @@ public final class ScalarTypes {
     private static final Pattern INTEGER_PATTERN = Pattern.compile("-?[0-9]{1,18}");
 
     private static final Pattern URL_QUERY = Pattern.compile("\\?.*", Pattern.DOTALL);
-    /** Everything up to the last @, even if the URL is otherwise invalid. */
+    /**
+     * Matches the user information of a URL, taken as everything up to the last @, even if the URL is otherwise
+     * invalid.
+     */
     private static final Pattern URL_USER = Pattern.compile("^([A-Za-z]+:/*)?.*@", Pattern.DOTALL);
 
     public static final ScalarType<String> TEXT = new ScalarType<>("text", text -> {
@@ -81,7 +84,7 @@ public final class ScalarTypes {
                 return cores;
             }
         } catch (NumberFormatException notANumber) {
-            // Reported below, like a number out of range.
+            // Fall through to the exception below.
         }
         throw new BadValueException("must be a number of cores above 0, such as 0.5, not " + QuotedText.quote(text));
     });
@@ -106,13 +109,13 @@ public final class ScalarTypes {
                 return uri;
             }
         } catch (URISyntaxException bad) {
-            // Reported below, like a URL with another scheme.
+            // Fall through to the exception below.
         }
         throw new BadValueException(
                 "must be a URL such as https://host/path, not " + QuotedText.quote(withoutSecrets(text)));
     });
 
-    /** The path of a URL, or the start of one. */
+    /** A URL path or path prefix. */
     public static final ScalarType<String> URL_PATH = new ScalarType<>("path", text -> {
         if (!text.startsWith("/")) {
             throw new BadValueException("must start with /, not " + QuotedText.quote(text));
@@ -124,7 +127,7 @@ public final class ScalarTypes {
         return text;
     });
 
-    /** A prefix that is compared with the paths of requests. */
+    /** A prefix that is matched against request paths. */
     public static final ScalarType<String> PATH_PREFIX = new ScalarType<>("path", text -> {
         boolean pattern = text.length() <= MAX_TEXT_CHARACTERS && PathPrefix.isPattern(text);
         String fault = PathPrefix.fault(pattern ? text : URL_PATH.parse(text));
@@ -146,12 +149,12 @@ public final class ScalarTypes {
         return withoutQuery(URL_USER.matcher(noUrl).replaceFirst("$1" + QuotedText.MASK + "@"));
     }
 
-    /** For keys of old files that are accepted and have no effect. */
+    /** The type of obsolete keys, which are still accepted but have no effect. */
     public static final ScalarType<String> IGNORED = new ScalarType<>("anything", text -> text);
 
     private ScalarTypes() {}
 
-    /** A whole number in this range, limits included. */
+    /** Returns a type for integers in the given inclusive range. */
     public static ScalarType<Integer> integer(int smallest, int largest) {
         return new ScalarType<>("number, " + smallest + " to " + largest, text -> {
             if (INTEGER_PATTERN.matcher(text).matches()) {
@@ -165,10 +168,10 @@ public final class ScalarTypes {
         });
     }
 
-    /** A whole percentage, with or without the sign. */
+    /** An integer percentage, with or without the percent sign. */
     public static final ScalarType<Integer> PERCENT = percent(100);
 
-    /** A percentage from 0 up to a limit, which is 999 at most. */
+    /** Returns a type for percentages from 0 to {@code largest}, which must not exceed 999. */
     public static ScalarType<Integer> percent(int largest) {
         return new ScalarType<>("percentage", text -> {
             Matcher matcher = PERCENT_PATTERN.matcher(text);
@@ -180,7 +183,7 @@ public final class ScalarTypes {
         });
     }
 
-    /** A duration in this range, limits included. */
+    /** Returns a type for durations in the given inclusive range. */
     public static ScalarType<Duration> duration(Duration shortest, Duration longest) {
         String range = durationText(shortest) + " to " + durationText(longest);
         return new ScalarType<>("duration, " + range, text -> {
@@ -208,7 +211,7 @@ public final class ScalarTypes {
         });
     }
 
-    /** A size in bytes in this range, limits included. The units k, m and g are powers of 1024. */
+    /** Returns a type for sizes in bytes in the given inclusive range. The units k, m and g are powers of 1024. */
     public static ScalarType<Long> size(long smallest, long largest) {
         return new ScalarType<>("size", text -> {
             Matcher matcher = SIZE_PATTERN.matcher(text);
@@ -230,7 +233,7 @@ public final class ScalarTypes {
         });
     }
 
-    /** As {@link #size}; empty for {@code auto}. */
+    /** Returns a type like {@link #size} that also accepts {@code auto}, which is parsed as empty. */
     public static ScalarType<OptionalLong> sizeOrAuto(long smallest, long largest) {
         ScalarType<Long> size = size(smallest, largest);
         return new ScalarType<>(
@@ -239,9 +242,9 @@ public final class ScalarTypes {
     }
 
     /**
-     * A constant of an enum, with the names of {@link ConfigNames}, in upper or lower case.
+     * Returns a type for the constants of an enum. It accepts the names defined by {@link ConfigNames}, ignoring case.
      *
-     * @param what what is chosen, for messages, such as {@code policy}
+     * @param what the noun to use in messages, such as {@code policy}
      */
     public static <E extends Enum<E>> ScalarType<E> choice(String what, Class<E> type) {
         Map<String, E> known = new LinkedHashMap<>();
@@ -249,7 +252,7 @@ public final class ScalarTypes {
         return choice(what, known);
     }
 
-    /** As {@link #choice(String, Class)}, with other names, which must be lower case. */
+    /** Returns a type like {@link #choice(String, Class)} with explicit names, which must be in lower case. */
     public static <T> ScalarType<T> choice(String what, Map<String, T> known) {
         return new ScalarType<>(String.join(" | ", known.keySet()), text -> {
             T found = known.get(text.toLowerCase(Locale.ROOT));
@@ -260,14 +263,17 @@ public final class ScalarTypes {
         });
     }
 
-    /** The error for an unknown word: suggests the most similar one, or lists all. */
+    /**
+     * Creates the exception for an unknown word. The message suggests the most similar known word, or else lists all
+     * known words.
+     */
     public static BadValueException unknown(String what, String text, Collection<String> known) {
         String hint = Suggestion.hint(text, known);
         return new BadValueException("unknown " + what + " " + QuotedText.quote(text)
                 + (hint.isEmpty() ? "; use one of " + String.join(", ", known) : hint));
     }
 
-    /** Writes a duration as in a configuration, such as {@code 1m30s}. */
+    /** Formats a duration in configuration syntax, such as {@code 1m30s}. */
     static String durationText(Duration duration) {
         if (duration.isZero()) {
             return "0s";

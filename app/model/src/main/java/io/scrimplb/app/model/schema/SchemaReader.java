@@ -20,10 +20,10 @@ import java.util.Optional;
  * of the schema. Not thread-safe.
  */
 public final class SchemaReader {
-    /** The key with which a JSON file tells editors its schema. It has no effect here. */
+    /** The key that declares a JSON file's schema to editors. This reader ignores it. */
     public static final String SCHEMA_KEY = "$schema";
 
-    /** A longer value, such as an error page, is shown by its beginning. */
+    /** Longer values, such as error pages, are truncated for display. */
     private static final int MAX_SHOWN_CHARS = 4096;
 
     private final ProblemList problems;
@@ -34,9 +34,9 @@ public final class SchemaReader {
     @FunctionalInterface
     public interface TypeChoice {
         /**
-         * The type to read a key with.
+         * Returns the type with which to parse the key's value.
          *
-         * @param siblings values of the keys that come before it in the same object
+         * @param siblings the values of the preceding keys in the same object
          */
         ValueType<?> typeOf(Key<?> key, Values siblings);
     }
@@ -46,16 +46,16 @@ public final class SchemaReader {
         this.types = types;
     }
 
-    /** The values that were read so far. */
+    /** Returns the values that have been read so far. */
     public List<EffectiveValue> effective() {
         return effective;
     }
 
     /**
-     * Reads an object.
+     * Reads an object. Reports a problem if the node is not an object.
      *
-     * @param path full name of the object; empty for the whole document
-     * @return empty if the node is not an object, which is reported
+     * @param path the full name of the object; empty for the whole document
+     * @return the values, or empty if the node is not an object
      */
     public Optional<Values> read(ObjectType type, ConfigNode node, String path) {
         if (node instanceof Mapping mapping) {
@@ -137,7 +137,8 @@ public final class SchemaReader {
 
     private static String shown(ScalarType<?> type, String text) {
         if (text.length() > MAX_SHOWN_CHARS) {
-            // The hash shows whether it has changed.
+            // Truncate the value and append a hash of the full text, so that a change in the omitted part is still
+            // visible.
             return "%s… (%d characters, hash %08x)"
                     .formatted(QuotedText.printable(text.substring(0, 60)), text.length(), text.hashCode());
         }
@@ -200,8 +201,8 @@ public final class SchemaReader {
                     ? scalar(scalarType, entry.value(), name)
                     : convert(type.value(), secret, entry.value(), name);
             read.ifPresent(value -> key.ifPresent(valid -> converted.put((String) valid, value)));
-            // The schema cannot tell which of the user's names hold a credential, as a header may, so no value is
-            // shown.
+            // Mask the value for display. In a map with user-defined keys, such as HTTP headers, any entry could hold a
+            // credential.
             if (secret || type.value() instanceof ScalarType<?>) {
                 effective.add(new EffectiveValue(
                         name,
@@ -241,7 +242,8 @@ public final class SchemaReader {
             boolean forEditors = path.isEmpty() && written.equals(SCHEMA_KEY);
             if (!forEditors && type.keys().stream().noneMatch(key -> key.matches(written))) {
                 if (problems.isFull()) {
-                    // Good words take time, and a request to the admin API may have many thousand unknown keys.
+                    // Skip the spelling suggestion once the problem list is full. Suggestions are slow to compute, and
+                    // an admin API request may contain thousands of unknown keys.
                     problems.add(entry.keyOrigin(), path, "unknown key");
                     return;
                 }
@@ -257,7 +259,7 @@ public final class SchemaReader {
         });
     }
 
-    /** Finds a key by its name or an alias. A null counts as not written, so that the default applies. */
+    /** Finds a key by its name or an alias. A null value is treated as absent, so that the default applies. */
     private Optional<ConfigNode> find(Key<?> key, Mapping mapping, String path) {
         Optional<ConfigNode> found = Optional.empty();
         for (Map.Entry<String, ConfigNode.Entry> entry : mapping.entries().entrySet()) {
@@ -274,7 +276,8 @@ public final class SchemaReader {
             ConfigNode value = entry.getValue().value();
             boolean isNull = value instanceof Scalar scalar && scalar.kind() == Kind.NULL;
             if (isNull && key.protects()) {
-                // A template may have left it blank. Going on without it would let anybody in.
+                // A security setting was left blank, perhaps by a template. Treating it as absent could give everyone
+                // access, so report an error.
                 problems.add(value.origin(), writtenPath, ScalarTypes.EMPTY);
             } else if (!isNull) {
                 found = Optional.of(value);

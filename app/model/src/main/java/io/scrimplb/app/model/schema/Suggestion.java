@@ -5,14 +5,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Finds the known word that a misspelt word most likely stands for. */
+/** Suggests the most likely correction for a misspelt word. */
 public final class Suggestion {
     /** Longer words get no suggestion, which also limits the work. */
     private static final int MAX_CHARACTERS = 100;
-    /** Shorter words are part of too many others to suggest them. */
+    /** The minimum length for a prefix or suffix match. Shorter words occur in too many other words. */
     private static final int MIN_PART_CHARACTERS = 4;
 
-    /** What to do about keys that other proxies have, that belong elsewhere, or that were removed. Each line has keys, a colon, and the advice. */
+    /**
+     * Advice for keys that come from other proxies, belong elsewhere, or have been removed. Each line consists of keys,
+     * a colon, and the advice.
+     */
     private static final String ADVICE = """
         redir redirect return: use "respond" in an entry of "filters"
         handle_path strip-prefix strip_prefix stripPrefix: use "rewrite" in an entry of "filters"; its "path": "/" strips the prefix
@@ -35,12 +38,16 @@ public final class Suggestion {
 
     private Suggestion() {}
 
-    /** Advice for an unknown key that is no misspelling. */
+    /** Returns advice for an unknown key that is not simply misspelt. */
     static Optional<String> advice(String key) {
         return advice(key, ADVICE);
     }
 
-    /** @param table each line has words, a colon, and the advice for them */
+    /**
+     * Looks up the advice for a key in the given table.
+     *
+     * @param table lines that each consist of words, a colon, and the advice for those words
+     */
     public static Optional<String> advice(String key, String table) {
         return table.lines()
                 .map(line -> line.split(": ", 2))
@@ -50,9 +57,9 @@ public final class Suggestion {
     }
 
     /**
-     * The candidate with the fewest insertions, deletions, changes and swaps of neighbouring letters, at most one for
-     * every three letters. If there is none, the first candidate that starts or ends with the word, or the other way
-     * round.
+     * Returns the candidate with the smallest edit distance from the word, allowing one edit for every three letters.
+     * An edit is an insertion, a deletion, a substitution or a swap of adjacent letters. If no candidate is close
+     * enough, returns the first candidate that starts or ends with the word, or vice versa.
      */
     public static Optional<String> closest(String word, Collection<String> candidates) {
         if (word.isEmpty() || word.length() > MAX_CHARACTERS) {
@@ -76,7 +83,7 @@ public final class Suggestion {
                         .findFirst();
     }
 
-    /** {@code " (did you mean "x"?)"}, or an empty string. */
+    /** Returns {@code " (did you mean "x"?)"}, or an empty string if no candidate is similar. */
     public static String hint(String word, Collection<String> candidates) {
         return closest(word, candidates)
                 .map(found -> " (did you mean \"" + found + "\"?)")
@@ -91,7 +98,7 @@ public final class Suggestion {
         return part.length() >= MIN_PART_CHARACTERS && (whole.startsWith(part) || whole.endsWith(part));
     }
 
-    /** The restricted Damerau-Levenshtein distance (optimal string alignment). */
+    /** Returns the restricted Damerau-Levenshtein distance (optimal string alignment). */
     private static int distance(String a, String b) {
         int[][] d = new int[a.length() + 1][b.length() + 1];
         for (int i = 0; i <= a.length(); i++) {

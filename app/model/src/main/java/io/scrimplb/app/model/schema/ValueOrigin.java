@@ -1,21 +1,21 @@
 package io.scrimplb.app.model.schema;
 
-/** Where a value was written. {@link Object#toString} describes the place to users. */
+/** The source of a configuration value. {@link Object#toString} describes the source for users. */
 public sealed interface ValueOrigin {
-    /** The value is the default. */
+    /** The origin of default values. */
     ValueOrigin DEFAULT = new Default();
 
     /**
-     * A place in a file.
+     * A position in a file.
      *
-     * @param file as the user named it
-     * @param line from 1; 0 for the file as a whole
-     * @param column in characters, from 1
+     * @param file the file name as the user specified it
+     * @param line the line number, starting at 1, or 0 for the file as a whole
+     * @param column the column in characters, starting at 1
      */
     record InFile(String file, int line, int column) implements ValueOrigin {
         @Override
         public String toString() {
-            // A line break in a file name must not create a line in the log.
+            // Sanitize the file name, so that a line break in it cannot forge a log entry.
             String name = QuotedText.printable(file);
             return line == 0 ? name : name + ":" + line + ":" + column;
         }
@@ -26,7 +26,7 @@ public sealed interface ValueOrigin {
         /** Variables with this suffix name a file that contains the value. */
         public static final String FILE_SUFFIX = "_FILE";
 
-        /** Whether the variable names a file that contains the value. */
+        /** Returns whether the variable names a file that contains the value. */
         public boolean isFile() {
             return name.endsWith(FILE_SUFFIX);
         }
@@ -37,7 +37,7 @@ public sealed interface ValueOrigin {
         }
     }
 
-    /** A command-line flag, with its dashes. */
+    /** A command-line flag. The name includes the leading dashes. */
     record Flag(String name) implements ValueOrigin {
         @Override
         public String toString() {
@@ -48,7 +48,7 @@ public sealed interface ValueOrigin {
     /**
      * A document of the shared configuration.
      *
-     * @param key such as {@code applications/blog}
+     * @param key the document's key, such as {@code applications/blog}
      */
     record Document(String key) implements ValueOrigin {
         @Override
@@ -58,9 +58,9 @@ public sealed interface ValueOrigin {
     }
 
     /**
-     * What a member announced.
+     * A member's announcement.
      *
-     * @param member its name
+     * @param member the member's name
      */
     record Announced(String member) implements ValueOrigin {
         @Override

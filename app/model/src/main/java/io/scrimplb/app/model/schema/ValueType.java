@@ -12,17 +12,17 @@ import java.util.function.Function;
  * @param <T> the Java type that a value is converted to
  */
 public sealed interface ValueType<T> {
-    /** The type's name in messages and on the reference page. */
+    /** Returns the name of this type for messages and the reference page. */
     String label();
 
     /**
      * A list.
      *
-     * @param label what the list contains, in the plural
-     * @param single whether one element may be written without brackets
+     * @param label a plural noun that describes the elements
+     * @param single whether a single element may be written without brackets
      */
     record ListType<T>(String label, ValueType<T> element, boolean single) implements ValueType<List<T>> {
-        /** Only a scalar may be written without brackets. */
+        /** Creates a list type that accepts a single element without brackets only if the elements are scalars. */
         public ListType(String label, ValueType<T> element) {
             this(label, element, element instanceof ScalarType<?>);
         }
@@ -31,10 +31,10 @@ public sealed interface ValueType<T> {
     /**
      * An object with a fixed set of keys.
      *
-     * @param implied whether the defaults of its keys apply even if the object is not written
-     * @param keys in the order in which {@code config show} and the reference page list them
-     * @param shorthand key whose value may be written instead of the whole object, if nothing else is set
-     * @param rule says what is wrong with values that contradict each other; empty if nothing is
+     * @param implied whether the defaults of the keys apply even if the object is omitted
+     * @param keys the keys, in the order in which {@code config show} and the reference page list them
+     * @param shorthand the key that receives the value if a user writes a single value instead of the object
+     * @param rule a check that returns an error message if values contradict each other, and empty otherwise
      */
     record ObjectType(
             boolean implied, List<Key<?>> keys, Optional<Key<?>> shorthand, Function<Values, Optional<String>> rule)
@@ -47,24 +47,24 @@ public sealed interface ValueType<T> {
             this(implied, keys, Optional.empty(), values -> Optional.empty());
         }
 
-        /** The same object with another {@link #rule}. */
+        /** Returns a copy of this type with the given {@link #rule}. */
         public ObjectType checkedBy(Function<Values, Optional<String>> other) {
             return new ObjectType(implied, keys, shorthand, other);
         }
 
-        /** An object that may be absent, and for which the value of its first key may be written. */
+        /** Returns the type of an optional object that may be abbreviated to the value of its first key. */
         public static ObjectType withShorthand(Key<?> first, Key<?>... others) {
             List<Key<?>> all = new ArrayList<>(List.of(first));
             all.addAll(List.of(others));
             return new ObjectType(false, all, Optional.of(first), values -> Optional.empty());
         }
 
-        /** An object whose defaults apply even if it is not written. */
+        /** Returns the type of an object whose defaults apply even if the object is omitted. */
         public static ObjectType implied(Key<?>... keys) {
             return new ObjectType(true, List.of(keys));
         }
 
-        /** An object that may be absent. */
+        /** Returns the type of an object that may be absent. */
         public static ObjectType optional(Key<?>... keys) {
             return new ObjectType(false, List.of(keys));
         }
@@ -76,16 +76,16 @@ public sealed interface ValueType<T> {
     }
 
     /**
-     * An object whose keys the user chooses. Their order is kept.
+     * An object with user-defined keys, whose order is preserved.
      *
-     * @param label what it contains, such as {@code names and values}
-     * @param name type of the keys
+     * @param label a description of the contents, such as {@code names and values}
+     * @param name the type of the keys
      */
     record MapType<T>(String label, ScalarType<String> name, ValueType<T> value) implements ValueType<Map<String, T>> {}
 
     /**
-     * A string, number or boolean. This is a class because types are compared by identity, and because the generated
-     * methods of a record slow down the start.
+     * A string, number or boolean. This is a class rather than a record because types are compared by identity, and
+     * because the generated methods of a record slow down startup.
      */
     final class ScalarType<T> implements ValueType<T> {
         private final String label;
@@ -102,18 +102,18 @@ public sealed interface ValueType<T> {
         }
 
         /**
-         * Converts a text to a value.
+         * Parses a value.
          *
-         * @throws BadValueException if it is not a value of this type
+         * @throws BadValueException if the text is not a valid value of this type
          */
         public T parse(String text) throws BadValueException {
             return parser.parse(text);
         }
 
-        /** Converts a text to a value. */
+        /** Converts a string to a value. */
         @FunctionalInterface
         public interface Parser<T> {
-            /** As {@link ScalarType#parse}. */
+            /** Parses a value as specified by {@link ScalarType#parse}. */
             T parse(String text) throws BadValueException;
         }
     }

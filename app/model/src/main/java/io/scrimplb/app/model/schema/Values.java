@@ -15,9 +15,12 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The converted values of one object. An invalid value is missing here and reported as a problem. */
+/** The converted values of a configuration object. Invalid values are omitted and reported as problems. */
 public final class Values {
-    /** Most objects have few keys, and a list may have thousands of objects. */
+    /**
+     * The initial size of the maps. It is small because most objects have few keys, and a list may contain thousands of
+     * objects.
+     */
     private static final int FEW = 2;
 
     private final List<Key<?>> keys;
@@ -32,7 +35,7 @@ public final class Values {
         this.origin = origin;
     }
 
-    /** The full name of a key below a path. */
+    /** Appends a key to a path and returns the resulting full name. */
     public static String join(String path, String key) {
         return path.isEmpty() ? key : path + "." + key;
     }
@@ -41,36 +44,41 @@ public final class Values {
         values.put(key, value);
     }
 
-    /** Records what was written for a key, even if it is invalid. */
+    /** Records the source node of a key, even if its value is invalid. */
     void written(Key<?> key, ConfigNode node) {
         written.put(key, node);
     }
 
-    /** The value that was written, or the default. */
+    /** Returns the configured value of the key, or else its default. */
     @SuppressWarnings("unchecked") // put() is called with values that the key's own type converted.
     public <T> Optional<T> find(Key<T> key) {
         return Optional.ofNullable((T) values.get(key));
     }
 
-    /** The value of a key that is required or has a default. Call it only if there are no problems. */
+    /**
+     * Returns the value of a key that is required or has a default. Call this method only if no problems were reported.
+     */
     public <T> T need(Key<T> key) {
         return find(key).orElseThrow(() -> new IllegalStateException("no value for " + path(key)));
     }
 
     /**
-     * Creates a record in which each component has the value of the key with its name in kebab case. Keys without a component are left out.
-     * Call it only if there are no problems.
+     * Converts these values to a record. Each component takes the value of the matching key: {@code coolDown} takes
+     * {@code cool-down}. Other keys are ignored. Call this only if validation found no problems.
      *
      * <ul>
-     *   <li>A key that may have no value needs an {@code Optional} or {@code OptionalInt}.
-     *   <li>A nested object becomes a nested record.
-     *   <li>A list becomes a {@code List} or a {@code Set}. An element that stands for several values, such as a preset, is expanded.
-     *   <li>A size may be bound to an {@code int} if the range of its key allows that.
+     * <li>A key that may have no value needs an {@code Optional} or {@code OptionalInt}.
+     * <li>A nested object becomes a nested record.
+     * <li>A list becomes a {@code List} or a {@code Set}. An element that stands for several values, such as a preset,
+     * is expanded.
+     * <li>A size may be bound to an {@code int} if the range of its key allows that.
      * </ul>
      *
-     * <p>Pass a class literal of a public record, so that {@code ConfigBindingTest} finds the record and compares it with the keys.
+     * <p>Pass a class literal of a public record. {@code ConfigBindingTest} looks for these literals to check each
+     * record against its keys.
      *
-     * @throws IllegalStateException if the record does not fit the keys. An exception of its constructor is passed on unchanged
+     * @throws IllegalStateException if the record does not match the keys. Exceptions from the record's constructor
+     *     propagate unchanged
      */
     public <R> R to(Class<R> record) {
         RecordComponent[] components = record.getRecordComponents();
@@ -145,7 +153,10 @@ public final class Values {
         return expanded;
     }
 
-    /** The value of the key with this type, if it was written and is valid. For objects that have at most one key of the type. */
+    /**
+     * Returns the value of the key that has the given type, if the value was set explicitly and is valid. The object
+     * must have at most one key of that type.
+     */
     @SuppressWarnings("unchecked") // The key has this type.
     public <T> Optional<T> findWritten(ValueType<T> type) {
         for (Key<?> key : written.keySet()) {
@@ -156,17 +167,17 @@ public final class Values {
         return Optional.empty();
     }
 
-    /** Whether the value is there and fulfils the condition. */
+    /** Returns whether the key has a value that satisfies the condition. */
     public <T> boolean is(Key<T> key, Predicate<? super T> condition) {
         return find(key).filter(condition).isPresent();
     }
 
-    /** Whether the key was written, even with an invalid value. */
+    /** Returns whether the key was set explicitly, even to an invalid value. */
     public boolean has(Key<?> key) {
         return written.containsKey(key);
     }
 
-    /** The part of the object with these keys, as it was written. */
+    /** Returns an object that contains the original source nodes of the given keys. */
     public ConfigNode.Mapping written(Collection<Key<?>> wanted) {
         Map<String, ConfigNode> nodes = new LinkedHashMap<>();
         for (Key<?> key : wanted) {
@@ -178,12 +189,12 @@ public final class Values {
         return ConfigNode.Mapping.of(origin, nodes);
     }
 
-    /** The full name of this object. */
+    /** Returns the full name of this object. */
     public String path() {
         return path;
     }
 
-    /** The full name of a key. */
+    /** Returns the full name of a key. */
     public String path(Key<?> key) {
         return join(path, key.name());
     }
@@ -192,7 +203,7 @@ public final class Values {
         return origin;
     }
 
-    /** Where the key was written. If it was not, where its object was. */
+    /** Returns the origin of the key's value, or the origin of this object if the key was not set. */
     public ValueOrigin origin(Key<?> key) {
         ConfigNode node = written.get(key);
         return node == null ? origin : node.origin();

@@ -1,9 +1,10 @@
 /**
- * Describes configuration keys and reads files against that description. Nothing here knows a key of Scrimp LB.
+ * Provides the types for defining a configuration schema and validating files against it. The actual keys of Scrimp LB
+ * are defined elsewhere.
  *
  * <p>A {@link Key} has a name, a {@link ValueType}, a default and a help text. {@link DocumentParser} turns a file into
- * a tree of {@link ConfigNode}s, which know where they were written. {@link SchemaReader} converts the tree into
- * {@link Values} and collects all problems, so that a user can fix them in one go.
+ * a tree of {@link ConfigNode}s, which record their source locations. {@link SchemaReader} converts the tree into
+ * {@link Values} and collects all problems, so that a user can fix them all at once.
  */
 @NullMarked
 package io.scrimplb.app.model.schema;

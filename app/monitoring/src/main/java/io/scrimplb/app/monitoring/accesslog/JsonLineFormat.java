@@ -10,10 +10,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JSON format. Each line has all fields, {@code null} for those without a value; only {@code tls} is left out for
- * clients without TLS. {@code ts} is the start of the request (RFC 3339, UTC, milliseconds). {@code t_*} are seconds
- * with six decimals. Everything outside ASCII is escaped, so that a client cannot write control characters to a
- * terminal.
+ * Formats access log lines as JSON. Every line has all fields, with {@code null} for missing values, except that {@code
+ * tls} is omitted for plaintext connections. {@code ts} is the start of the request (RFC 3339, UTC, milliseconds), and
+ * the {@code t_*} fields are seconds with six decimals. Non-ASCII characters are escaped, so that a client cannot send
+ * control characters to a terminal.
  */
 final class JsonLineFormat implements LineFormat {
     private static final int MILLI_DIGITS = 3;
@@ -56,7 +56,7 @@ final class JsonLineFormat implements LineFormat {
 
     private final UnaryOperator<String> labels;
 
-    /** @param labels says what people call the endpoint at an address */
+    /** @param labels maps an endpoint address to its display name */
     JsonLineFormat(UnaryOperator<String> labels) {
         this.labels = labels;
     }
@@ -126,7 +126,7 @@ final class JsonLineFormat implements LineFormat {
         line.put('"');
     }
 
-    /** RFC 8259, 7. */
+    /** Writes the JSON escape sequence for a character (RFC 8259, 7). */
     private static void escape(char c, LineBuffer line) {
         line.put('\\');
         switch (c) {

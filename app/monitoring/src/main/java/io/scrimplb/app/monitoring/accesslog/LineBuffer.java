@@ -2,9 +2,9 @@ package io.scrimplb.app.monitoring.accesslog;
 
 import java.util.Arrays;
 
-/** The line that a format writes, as bytes. Used again for each line. Not thread-safe. */
+/** A reusable byte buffer in which a log line is assembled. Not thread-safe. */
 final class LineBuffer {
-    /** Enough for most lines. */
+    /** The initial capacity, which is enough for most lines. */
     private static final int USUAL_BYTES = 2 * 1024;
 
     private static final int DECIMAL = 10;
@@ -12,7 +12,7 @@ final class LineBuffer {
     private byte[] bytes = new byte[USUAL_BYTES];
     private int length;
 
-    /** The bytes of the line, up to {@link #length()}. */
+    /** Returns the backing array, of which the first {@link #length()} bytes are valid. */
     byte[] bytes() {
         return bytes;
     }
@@ -21,7 +21,7 @@ final class LineBuffer {
         return length;
     }
 
-    /** Begins a new line and frees what a long one needed. */
+    /** Empties the buffer, and shrinks it if a long line made it grow. */
     void clear() {
         length = 0;
         if (bytes.length > USUAL_BYTES) {
@@ -46,7 +46,7 @@ final class LineBuffer {
         length += text.length;
     }
 
-    /** @param ascii has no other characters */
+    /** @param ascii must contain only ASCII characters */
     void put(String ascii) {
         int size = ascii.length();
         reserve(size);
@@ -57,10 +57,11 @@ final class LineBuffer {
     }
 
     /**
-     * Copies characters until one has to be escaped.
+     * Copies characters up to the first character that must be escaped.
      *
-     * @param plain whether an ASCII character is written as it is; all others are not
-     * @return index of the character to escape, or the length of the text
+     * @param plain indicates for each ASCII character whether it can be written unescaped; non-ASCII characters never
+     *     can
+     * @return the index of the character to escape, or the length of the text
      */
     int putPlain(String text, int from, boolean[] plain) {
         int size = text.length();
@@ -92,7 +93,7 @@ final class LineBuffer {
         digits(value, width);
     }
 
-    /** Writes the last digits of a number, with leading zeros. */
+    /** Writes the last {@code width} digits of a number, padded with leading zeros. */
     void digits(long value, int width) {
         reserve(width);
         long rest = value;

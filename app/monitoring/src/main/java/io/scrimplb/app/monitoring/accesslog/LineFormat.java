@@ -2,8 +2,8 @@ package io.scrimplb.app.monitoring.accesslog;
 
 import io.scrimplb.proxy.telemetry.AccessRecord;
 
-/** Turns records into lines. Not thread-safe. */
+/** Formats access records as log lines. Not thread-safe. */
 interface LineFormat {
-    /** Writes a line with its end. The end is the only line feed in it. */
+    /** Writes one line, including its terminating line feed. The line must contain no other line feed. */
     void write(AccessRecord accessRecord, LineBuffer line);
 }

@@ -5,17 +5,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lines on their way from one thread to the writer, without locks: {@link #add} is for one thread, and {@link #writeTo} for one other. The
- * lines lie one after the other in chunks, so that many are written at once. A linked list of arrays with one producer and one consumer,
- * like that of JCTools' {@code SpscLinkedArrayQueue}, but of bytes.
+ * A lock-free queue of log lines with one producer thread, which calls {@link #add}, and one consumer thread, which
+ * calls {@link #writeTo}. Lines are stored contiguously in linked chunks, so that many can be written at once. The
+ * design resembles JCTools' {@code SpscLinkedArrayQueue}, but stores bytes.
  */
 final class LineQueue {
-    /** About 150 lines. */
+    /** The size of a chunk, which holds about 150 lines. */
     static final int CHUNK_BYTES = 64 * 1024;
 
     private static final class Chunk {
         final byte[] bytes;
-        /** Where the complete lines end. */
+        /** The offset just past the last complete line. */
         final AtomicInteger end = new AtomicInteger();
         /** Set when the chunk is full, after the last change of {@link #end}. */
         volatile @Nullable Chunk next;
@@ -25,7 +25,7 @@ final class LineQueue {
         }
     }
 
-    /** Size of the full chunks of all queues of a log. */
+    /** Total size in bytes of the full chunks in all of the log's queues. */
     private final AtomicLong waiting;
 
     private final long maxWaiting;
@@ -33,15 +33,15 @@ final class LineQueue {
 
     private Chunk last = new Chunk(CHUNK_BYTES);
     private Chunk first = last;
-    /** Bytes of the first chunk that were written. */
+    /** Number of bytes of the first chunk that have been written. */
     private int written;
 
-    /** An empty chunk to use again. */
+    /** An empty chunk kept for reuse. */
     private volatile @Nullable Chunk spare;
 
     /**
-     * @param waiting shared by all queues of a log
-     * @param maxWaiting limit for it, in bytes. Each queue may have one more chunk
+     * @param waiting the counter of queued bytes, shared by all queues of a log
+     * @param maxWaiting the limit for that counter. Each queue may hold one additional chunk
      * @param whenFull called when a chunk is full, to wake the writer
      */
     LineQueue(AtomicLong waiting, long maxWaiting, Runnable whenFull) {
@@ -50,7 +50,7 @@ final class LineQueue {
         this.whenFull = whenFull;
     }
 
-    /** Returns whether there was room for the line. */
+    /** Appends a line, or returns false if the queue is full. */
     boolean add(byte[] line, int length) {
         Chunk chunk = last;
         int end = chunk.end.getPlain();
@@ -82,13 +82,14 @@ final class LineQueue {
     }
 
     /**
-     * Writes the lines of one chunk, so that other queues have their turn.
+     * Writes at most one chunk, so that other queues are not starved.
      *
-     * @return whether more lines may wait
+     * @return whether more lines may be pending
      */
     boolean writeTo(LineWriter writer) {
         Chunk chunk = first;
-        // Read before the end, which does not change after this is set.
+        // Read 'next' before 'end'. The producer keeps advancing 'end' until it sets 'next', so the opposite order
+        // could skip the chunk's last lines.
         Chunk next = chunk.next;
         int end = chunk.end.getAcquire();
         if (end > written) {

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Writes lines to a target that may fail for a while. Lines are dropped then, and the target is tried again every
- * {@link #RETRY}. Logs one message when it fails and one when it works again. Not thread-safe.
+ * Writes lines to a target that may be temporarily unavailable. During a failure, lines are dropped and the target is
+ * retried every {@link #RETRY}. The failure and the recovery are each logged once. Not thread-safe.
  */
 final class LineWriter {
     static final Duration RETRY = Duration.ofSeconds(5);
 
-    /** Any thread may read it. */
+    /** The current write error, if any. May be read from any thread. */
     final Problems problems = new Problems();
 
     private final LogTarget target;
@@ -39,7 +39,7 @@ final class LineWriter {
         this.log = log;
     }
 
-    /** Writes whole lines at once. Those that cannot be written are {@link #lost}. */
+    /** Writes a batch of complete lines. Lines that cannot be written are counted as {@link #lost}. */
     void write(byte[] lines, int offset, int length) {
         if (!open()) {
             lose(lines, offset, length);
@@ -48,7 +48,8 @@ final class LineWriter {
         try {
             OutputStream stream = Objects.requireNonNull(out);
             if (cutLine) {
-                // The last write may have ended in the middle of a line, for example on a full disk.
+                // Start a new line, because the previous write failed and may have left a partial line, for example on
+                // a full disk.
                 stream.write('\n');
                 cutLine = false;
             }
@@ -72,12 +73,15 @@ final class LineWriter {
         lost.addAndGet(count);
     }
 
-    /** Lines that could not be written, since the start. Any thread may call this. */
+    /** Returns the number of lines that could not be written since startup. May be called from any thread. */
     long lost() {
         return lost.get();
     }
 
-    /** Opens the target unless it is open. Called at the start too, so that a wrong path is logged at once. */
+    /**
+     * Opens the target if necessary, and returns whether it is open. Also called at startup, so that a wrong path is
+     * logged immediately.
+     */
     boolean open() {
         if (out != null) {
             return true;
@@ -88,7 +92,8 @@ final class LineWriter {
         try {
             out = target.open();
             if (!cutLine) {
-                // After a write that has failed, only a write shows that it works again.
+                // Clear the reported problem, unless the last write failed. Being able to open the file does not prove
+                // that writing works again.
                 problems.set(List.of());
             }
             return true;

@@ -9,15 +9,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which of the last requests somebody wants.
+ * A query for recent requests.
  *
- * @param application empty for all
- * @param errors only those that failed
- * @param limit 1 to {@link #MAX_LIMIT}
- * @param withinSeconds only those that have ended so recently; 0 for all. Not a time, because the clocks of load balancers differ
- * @param statusClass such as 4 for the statuses 400 to 499; 0 for all
- * @param filter a part of the URL, the method, the client, the request id or the endpoint's label; empty for all
- * @param clients whether the reader may know the addresses of clients. If not, the filter does not find them either
+ * @param application the application name, or empty for all applications
+ * @param errors whether to return only failed requests
+ * @param limit from 1 to {@link #MAX_LIMIT}
+ * @param withinSeconds the maximum time since a request ended, or 0 for no limit. It is relative because the clocks of
+ *     load balancers differ
+ * @param statusClass the first digit of the status, such as 4 for 400 to 499; 0 for any status
+ * @param filter a substring of the URL, method, client address, request ID or endpoint label; empty to match everything
+ * @param clients whether the caller may see client addresses. If not, the filter ignores them too
  */
 public record LogQuery(
         String application,
@@ -38,7 +39,7 @@ public record LogQuery(
         filter = filter.toLowerCase(Locale.ROOT);
     }
 
-    /** Whether a request has the status, and the filter finds it. */
+    /** Returns whether a request matches the status class and the filter. */
     public boolean matches(SampledRequest request, @Nullable String label) {
         if (statusClass != 0 && request.status() / 100 != statusClass) {
             return false;
@@ -55,13 +56,13 @@ public record LogQuery(
                                 text != null && text.toLowerCase(Locale.ROOT).contains(filter));
     }
 
-    /** The form in which load balancers ask each other. */
+    /** Encodes this query for sending to other load balancers. */
     public String encode() {
         return errors + " " + limit + " " + withinSeconds + " " + statusClass + " "
                 + URLEncoder.encode(filter, StandardCharsets.UTF_8) + " " + clients + " " + application;
     }
 
-    /** Reads what {@link #encode} has written. */
+    /** Parses the output of {@link #encode}. */
     public static LogQuery parse(String text) {
         String[] words = text.split(" ", 7);
         return new LogQuery(

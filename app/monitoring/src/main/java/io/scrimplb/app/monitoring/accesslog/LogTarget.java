@@ -7,18 +7,21 @@ import java.io.OutputStream;
 
 /** A file or standard output, to which the lines are written. */
 interface LogTarget {
-    /** The name for messages. */
+    /** Returns the name to use in messages. */
     String name();
 
-    /** Opens it for appending. */
+    /** Opens the target for appending. */
     OutputStream open() throws IOException;
 
-    /** Whether to close it and open it again, because a new file should begin. Asked between lines. */
+    /** Returns whether the target should be reopened to start a new file. Called only between lines. */
     default boolean isFull() {
         return false;
     }
 
-    /** Standard output. Closing the stream does not close the descriptor, because others write there too. */
+    /**
+     * Returns a target for standard output. Closing its stream leaves the file descriptor open, because other code also
+     * writes to it.
+     */
     static LogTarget stdout() {
         return new LogTarget() {
             @Override
@@ -28,7 +31,7 @@ interface LogTarget {
 
             @Override
             public OutputStream open() {
-                // System.out would hide errors.
+                // Write to the file descriptor directly, because System.out swallows write errors.
                 FileOutputStream descriptor = new FileOutputStream(FileDescriptor.out);
                 return new OutputStream() {
                     @Override

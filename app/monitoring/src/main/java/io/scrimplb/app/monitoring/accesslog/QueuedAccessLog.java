@@ -17,15 +17,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The access log, with a thread that writes. {@link #write} formats a line and puts it into a queue of its own thread, so event loops
- * neither wait for each other nor for the disk. The writer collects the lines of {@link #PERIOD}, or less if a chunk is full:
- * to wake it for each line would cost more than the line. Lines that do not fit are dropped and counted. Thread-safe.
+ * An asynchronous access log. {@link #write} formats a line and adds it to a per-thread queue, so event loops never
+ * wait for each other or for the disk. A writer thread drains the queues every {@link #PERIOD} or when a chunk is full,
+ * because waking it for each line would be too expensive. If the queues are full, lines are dropped and counted.
+ * Thread-safe.
  */
 public final class QueuedAccessLog implements AccessLog, AutoCloseable {
-    /** Bytes that wait at most, besides one chunk for each event loop. Clients choose how long paths and user agents are. */
+    /**
+     * Maximum number of queued bytes, in addition to one chunk per event loop. The limit is in bytes because clients
+     * control the length of paths and user agents.
+     */
     static final long MAX_WAITING_BYTES = 8L << 20;
 
-    /** How long a line waits at most, unless the disk is slow. */
+    /** Maximum delay before a line is written, unless the disk is slow. */
     private static final Duration PERIOD = Duration.ofMillis(200);
 
     private static final Logger LOG = LoggerFactory.getLogger(QueuedAccessLog.class);
@@ -34,7 +38,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
     /** How often the thread checks whether lines were dropped. */
     private static final Duration OVERFLOW_CHECK_PERIOD = Duration.ofSeconds(1);
 
-    /** What a thread needs to log. */
+    /** The per-thread state needed for logging. */
     private record Producer(LineFormat format, LineBuffer line, LineQueue queue) {}
 
     private final Supplier<LineFormat> formats;
@@ -50,7 +54,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
     private long overflowedBefore;
     private long checkedAt = System.nanoTime();
 
-    /** @param formats makes one for each thread that logs */
+    /** @param formats creates a formatter for each thread that logs */
     QueuedAccessLog(Supplier<LineFormat> formats, LineWriter writer) {
         this.formats = formats;
         this.writer = writer;
@@ -58,7 +62,10 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         this.thread.setDaemon(true);
     }
 
-    /** The configured log, not yet started; empty if it is off. {@code labels} says what people call the endpoint at an address. */
+    /**
+     * Creates the configured log without starting it, or returns empty if logging is off. {@code labels} maps an
+     * endpoint address to its display name.
+     */
     public static Optional<QueuedAccessLog> of(AccessLogConfig config, UnaryOperator<String> labels) {
         return switch (config.format()) {
             case OFF -> Optional.empty();
@@ -96,7 +103,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         return true;
     }
 
-    /** Never blocks. */
+    /** Formats and queues a record. Never blocks. */
     @Override
     public void write(AccessRecord accessRecord) {
         if (closed) {
@@ -119,23 +126,23 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         }
     }
 
-    /** That the log cannot be written, if so. */
+    /** Returns a problem if the log cannot currently be written. */
     List<Problem> problems() {
         return writer.problems.get();
     }
 
-    /** Records that were not written, since the start. */
+    /** Returns the number of records dropped since startup. */
     public long dropped() {
         return overflowed.sum() + writer.lost();
     }
 
-    /** Opens the file again after it was renamed by log rotation. Returns at once. */
+    /** Asks the writer to reopen the file after log rotation. Does not block. */
     public void reopen() {
         reopen = true;
         wake();
     }
 
-    /** Writes the lines that wait, for 2 s at most, and closes the file. Later records are dropped. Idempotent. */
+    /** Flushes queued lines for up to 2 s and closes the file. Later records are dropped. Idempotent. */
     @Override
     public void close() {
         closed = true;
@@ -149,7 +156,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
 
     private void run() {
         while (true) {
-            // Read before the queues, so that lines from before the end are still found in them.
+            // Read the flag before draining the queues, so that lines added before the close are not missed.
             boolean last = closed;
             boolean more = true;
             try {
@@ -160,7 +167,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
                 more = writeSome();
                 logOverflow();
             } catch (OutOfMemoryError e) {
-                // Without this thread, there would be no access log until the next start.
+                // Keep this thread alive, or access logging would stop until the next restart.
                 LOG.debug("not enough memory", e);
             }
             if (!more) {
@@ -173,7 +180,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         writer.close();
     }
 
-    /** Returns whether more lines may wait. */
+    /** Writes one chunk from each queue, and returns whether more lines may be pending. */
     private boolean writeSome() {
         boolean more = false;
         for (LineQueue queue : queues) {
@@ -182,7 +189,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         return more;
     }
 
-    /** Logs one message when records begin to be dropped, and one after a whole period without. */
+    /** Logs a message when records start being dropped, and another after a full period without drops. */
     private void logOverflow() {
         long now = System.nanoTime();
         if (now - checkedAt < OVERFLOW_CHECK_PERIOD.toNanos()) {

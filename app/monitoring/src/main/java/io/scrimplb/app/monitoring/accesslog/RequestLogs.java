@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Gives the records of requests to the access log and to {@link RequestSampler}. Thread-safe. */
+/** Passes request records to the access log and the {@link RequestSampler}. Thread-safe. */
 public final class RequestLogs implements AccessLog, Feature {
     private record Tee(AccessLog first, AccessLog second) implements AccessLog {
         @Override
@@ -70,11 +70,14 @@ public final class RequestLogs implements AccessLog, Feature {
         }
     }
 
-    /** Clients are still served, so the log goes on. */
+    /**
+     * Does nothing. This process keeps serving its remaining clients after handing over to a successor, and must still
+     * log their requests.
+     */
     @Override
     public void release() {}
 
-    /** Writes what waits, for 2 s at most. */
+    /** Flushes queued lines for up to 2 s and closes the log. */
     @Override
     public void close() {
         if (accessLog != null) {

@@ -21,23 +21,33 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last requests of each application: those that failed, those that were slow, and the others. Event loops write without locks. Of very
- * many requests only some are kept, so that a busy application costs no CPU time and displaces nothing of a quiet one. Thread-safe.
+ * Keeps each application's most recent failed, slow and ordinary requests in ring buffers. Event loops write to them
+ * without locking. Sampling is rate-limited per application, so that a busy application uses little CPU and cannot
+ * displace the requests of a quiet application. Thread-safe.
  */
 public final class RequestSampler {
-    /** Failed requests that are kept of an application, and slow ones. */
+    /** Number of failed requests, and separately of slow requests, kept per application. */
     static final int KEPT = 25;
 
     /**
-     * Applications with a ring of their own for failed requests, and for slow ones. With 500 bytes for a request, these take 3 MB at
-     * most. Further applications share one, because strangers with a token can announce any number of names.
+     * Maximum number of applications that get their own ring buffers for failed and slow requests. Further applications
+     * share one buffer.
+     *
+     * <p>Backends can announce any number of applications, so this limit is needed to cap memory use (3 MB, at 500
+     * bytes per request).
      */
     static final int MAX_TROUBLE_RINGS = 128;
 
-    /** Other requests that are kept of an application. More than come in a second, so that a reader who asks that often gets all. */
+    /**
+     * Number of ordinary requests kept per application. This exceeds the number sampled per second, so a reader that
+     * polls every second misses no samples.
+     */
     static final int KEPT_ORDINARY = 128;
 
-    /** As {@link #MAX_TROUBLE_RINGS}, for the other requests: 2 MB at most. */
+    /**
+     * Maximum number of applications that get their own ring buffer for requests that were neither failed nor slow.
+     * These buffers take up to 2 MB. See also {@link #MAX_TROUBLE_RINGS}.
+     */
     static final int MAX_ORDINARY_RINGS = 32;
 
     /** Name of the ring for requests without a route. */
@@ -53,7 +63,7 @@ public final class RequestSampler {
         private final Map<String, Ring> rings = new ConcurrentHashMap<>();
         private final Ring shared;
 
-        /** A ring takes {@code perSecond} requests a second, or {@code burst} at once. */
+        /** Each ring accepts {@code perSecond} requests per second, with bursts of up to {@code burst}. */
         Kind(RequestSeverity severity, int capacity, int maxRings, int perSecond, int burst) {
             this.severity = severity;
             this.capacity = capacity;
@@ -86,7 +96,10 @@ public final class RequestSampler {
         private final AccessLog logged = new Entrance(this, true);
         private final AccessLog unlogged = new Entrance(this, false);
 
-        /** When the ring would be empty if it lost one request in each interval. A race between event loops does no harm. */
+        /**
+         * The time at which this ring's leaky-bucket rate limiter will be empty. Races between event loops are
+         * harmless.
+         */
         private volatile long fullUntil = nanoTime.getAsLong();
 
         Ring(Kind kind) {
@@ -143,10 +156,11 @@ public final class RequestSampler {
         this.ordinary = new Kind(RequestSeverity.NONE, KEPT_ORDINARY, MAX_ORDINARY_RINGS, 50, KEPT_ORDINARY / 2);
     }
 
-    /** As {@link AccessLog#receiver}. */
+    /** Returns the receiver for a request's record, or null if it is not sampled. See {@link AccessLog#receiver}. */
     @Nullable
     AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
-        // An open console asks all the time.
+        // Sample a request that is neither failed nor slow only if it was chosen for logging. Always skip such requests
+        // to the web console, which polls constantly.
         if (severity == RequestSeverity.NONE && (!chosen || RoutingHints.CONSOLE_UPSTREAM.equals(application))) {
             return null;
         }
@@ -158,7 +172,7 @@ public final class RequestSampler {
         return chosen ? ring.logged : ring.unlogged;
     }
 
-    /** As {@link AccessLog#retain}. */
+    /** Discards the samples of every application that is not in {@code applications}. See {@link AccessLog#retain}. */
     void retain(Set<String> applications) {
         for (Kind kind : List.of(failed, slow, ordinary)) {
             kind.rings.keySet().removeIf(name -> !name.equals(NO_APPLICATION) && !applications.contains(name));
@@ -166,9 +180,9 @@ public final class RequestSampler {
     }
 
     /**
-     * The valid HTTP requests that failed or were slow, the newest first.
+     * Returns the valid HTTP requests that failed or were slow, newest first.
      *
-     * @param application only those of this application; empty for all
+     * @param application the application name, or empty for all applications
      */
     public List<SampledRequest> latest(String application) {
         return of(application, List.of(failed, slow))
@@ -177,7 +191,13 @@ public final class RequestSampler {
                 .toList();
     }
 
-    /** The requests and connections that {@code log-requests} has chosen. The one that has ended last is the first. If the query has a status or a filter, the caller applies these and then the limit. */
+    /**
+     * Returns the requests and connections recorded under the {@code log-requests} setting, most recently finished
+     * first.
+     *
+     * <p>This method does not apply the query's status class or text filter. If either is set, the caller must filter
+     * the result and then cut it to the query's limit.
+     */
     public List<SampledRequest> log(LogQuery query) {
         long now = nanoTime.getAsLong();
         long within = TimeUnit.SECONDS.toNanos(query.withinSeconds());

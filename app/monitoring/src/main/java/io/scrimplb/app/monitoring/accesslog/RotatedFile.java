@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file for the access log. When it has reached its maximum size, it is renamed to {@code NAME.1}, the one of that name to {@code NAME.2},
- * and so on, and the oldest is replaced. Files are created with access for their owner and group only, because they contain personal data.
- * Not thread-safe.
+ * An access log file with size-based rotation. A full file is renamed to {@code NAME.1}, the previous {@code NAME.1} to
+ * {@code NAME.2} and so on, and the oldest file is overwritten. Files are accessible only to their owner and group,
+ * because they contain personal data. Not thread-safe.
  */
 final class RotatedFile implements LogTarget {
     private static final Logger LOG = LoggerFactory.getLogger(RotatedFile.class);
@@ -29,7 +29,7 @@ final class RotatedFile implements LogTarget {
     private final int keep;
     private @Nullable SeekableByteChannel channel;
 
-    /** After a failure to rename, the file may grow by the same size again. */
+    /** The size at which the file is next rotated. It is raised by {@code maxBytes} each time that rotation fails. */
     private long limit;
 
     /**

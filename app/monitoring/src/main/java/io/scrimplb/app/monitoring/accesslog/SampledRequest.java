@@ -9,18 +9,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request, or a connection of raw TCP, that has ended. Has no query, because it may contain secrets.
+ * A finished request or raw TCP connection. The query string is omitted because it may contain secrets.
  *
- * @param time when it began
+ * @param time the start time
  * @param application null if no route matched
  * @param http whether it is a valid HTTP request
- * @param method of a valid HTTP request; else the protocol, such as {@code tcp}
- * @param url scheme, host, port and path of a valid HTTP request; else the host, if there is one, and the port
+ * @param method the HTTP method, or otherwise the protocol, such as {@code tcp}
+ * @param url the scheme, host, port and path of an HTTP request, or otherwise the host (if any) and port
  * @param status 0 if the client got no response
- * @param durationNanos from its first byte to the head of the response, or to the end without one
- * @param endpoint address of the endpoint that was tried last, as in the status; null for none
- * @param error label of the cause that the load balancer found; null if the application itself answered so
- * @param client null unless {@code log-requests} has chosen the request
+ * @param durationNanos the time from the first byte to the response head, or to the end if there was no response
+ * @param endpoint the address of the last endpoint tried, as shown in the status; null if there was none
+ * @param error the label of the error that the load balancer detected; null if the response came from the application
+ * @param client null unless {@code log-requests} selected the request
  */
 public record SampledRequest(
         Instant time,
@@ -38,15 +38,15 @@ public record SampledRequest(
         Place place) {
 
     /**
-     * Where a request stands among the kept ones.
+     * The position of a request among the samples.
      *
-     * @param serial grows with each one that this process keeps
-     * @param endNanos as {@link System#nanoTime}
-     * @param omitted requests of its kind that came before it and were too many to be kept
+     * @param serial increases with each request that this process samples
+     * @param endNanos the end time, from {@link System#nanoTime}
+     * @param omitted the number of requests of the same kind that were skipped since the previous sample
      */
     public record Place(long serial, long endNanos, long omitted) {}
 
-    /** Limit for each text that a client chooses. */
+    /** Maximum length of each client-controlled string. */
     private static final int MAX_CHARS = 256;
 
     static SampledRequest of(AccessRecord from, RequestSeverity severity, boolean chosen, Place place) {

@@ -4,7 +4,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.LocalDate;
 import java.time.format.DateTimeFormatter;
 
-/** Writes times in UTC. Formats the date once a day, because that takes longer than all other fields of a line. Not thread-safe. */
+/**
+ * Formats timestamps in UTC. The date is cached for a day, because formatting it takes longer than all other fields of
+ * a line together. Not thread-safe.
+ */
 final class TimestampFormat {
     private static final long DAY_MILLIS = 86_400_000;
     private static final int HOUR_MILLIS = 3_600_000;
@@ -15,7 +18,7 @@ final class TimestampFormat {
     private long day = Long.MIN_VALUE;
     private byte[] date = {};
 
-    /** @param dateFormat for the part before the hour; may only have ASCII characters */
+    /** @param dateFormat formats the part before the hour; must produce only ASCII characters */
     TimestampFormat(DateTimeFormatter dateFormat) {
         this.dateFormat = dateFormat;
     }

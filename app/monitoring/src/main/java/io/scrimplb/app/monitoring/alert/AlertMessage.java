@@ -6,18 +6,18 @@ import java.util.Optional;
 /**
  * A notification that an incident began or ended.
  *
- * @param began when it was first seen
- * @param ended empty if it goes on
- * @param outcome why it ended
+ * @param began when the incident was first seen
+ * @param ended empty while the incident is ongoing
+ * @param outcome why the incident ended
  */
 record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> ended, Outcome outcome) {
     enum Outcome {
         SOLVED,
-        /** Another problem has the same summary, such as the next mistake in a file. */
+        /** The problem was replaced by another with the same summary, such as the next error in the same file. */
         CHANGED,
         /** An operator has announced maintenance. */
         MAINTENANCE,
-        /** The member that reported it is away. */
+        /** The member that reported the problem is offline. */
         UNKNOWN
     }
 
@@ -25,12 +25,12 @@ record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> end
         this(tracked, began, ended, Outcome.SOLVED);
     }
 
-    /** The same end, for another reason. */
+    /** Returns a copy with a different outcome. */
     AlertMessage as(Outcome other) {
         return new AlertMessage(tracked, began, ended, other);
     }
 
-    /** What happened, in a few words. */
+    /** Returns a short title for the notification. */
     String title() {
         return switch (outcome) {
             case SOLVED ->
@@ -41,7 +41,7 @@ record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> end
         };
     }
 
-    /** One sentence for people. */
+    /** Returns the full text of the notification. */
     String text() {
         return switch (outcome) {
             case SOLVED -> ended.isPresent() ? title() : tracked.problem().sentence();

@@ -29,29 +29,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the list of problems regularly, and notifies webhooks when an incident begins and ends. The load balancers of a cluster agree on who does it.
- * Thread-safe; never blocks.
+ * Polls the problem list and notifies webhooks when an incident begins and ends. The load balancers coordinate so that
+ * only one of them sends each alert. Thread-safe; never blocks.
  */
 public final class Alerts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Alerts.class);
 
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
 
-    /** Evaluations between the beginning of an incident and its alert. */
+    /**
+     * How many times the problem list is normally evaluated during the delay between the start of a problem and its
+     * alert.
+     */
     private static final int EVALUATIONS = 5;
 
-    /** If they take long. Each load balancer has to know who else sees an incident before one of them sends the alert. */
+    /**
+     * Minimum number of times to evaluate the problem list before alerting on a new problem. Load balancers exchange
+     * their results after each evaluation, and need several rounds to agree on which of them sends the alert.
+     */
     private static final int MIN_EVALUATIONS = 4;
 
-    /** With thousands of applications an evaluation takes longer, and the next one comes later. So they take about 1 % of a core. */
+    /**
+     * The pause between evaluations of the problem list grows to this multiple of the time that one evaluation takes.
+     * Evaluations therefore use only about 1 % of a core, even with thousands of applications.
+     */
     private static final int PAUSE_FACTOR = 100;
 
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
-    /** How long the message of another load balancer counts. */
+    /** How long a message from another load balancer remains valid. */
     private static final Duration MESSAGE_LIFETIME = LONGEST_PAUSE.multipliedBy(3);
 
-    /** Stands for the process before this one, among the ids of the others. It sorts last, so that it is never responsible. */
+    /**
+     * A fake member ID for incidents restored from disk after a restart. It sorts after all real IDs. Alerts are sent
+     * by the member with the lowest ID, so the fake member is never picked as the sender.
+     */
     private static final String PREDECESSOR = "\uffff";
 
     private record Received(Collection<SharedIncident> incidents, Instant at) {}
@@ -77,15 +89,16 @@ public final class Alerts implements AutoCloseable {
     private Map<Webhook, WebhookQueue> queues = new HashMap<>();
     private boolean sharedIncidents;
     private long detectionNanos;
-    /** The text of the file; null until it is read. */
+    /** The last saved contents of the state file; null until the file has been read. */
     private @Nullable String saved;
 
     /**
-     * The suppliers are asked at each evaluation.
+     * Creates the alert service. The suppliers are called at each evaluation.
      *
-     * @param status empty until all applications in the cluster are known. Before, nothing is lost
-     * @param shared tells whether an incident has ended only because of maintenance
-     * @param file keeps the open incidents, so that their end is reported after a restart
+     * @param status returns empty until all applications in the cluster are known, so that none is reported lost too
+     *     early
+     * @param shared used to tell whether an incident ended only because of maintenance
+     * @param file stores the open incidents, so that their end can be reported after a restart
      */
     public Alerts(
             Supplier<Optional<AdminStatus>> status,
@@ -125,7 +138,7 @@ public final class Alerts implements AutoCloseable {
                         clock.instant()));
     }
 
-    /** Webhooks that do not take alerts, as of the last evaluation. */
+    /** Returns the webhook delivery problems as of the last evaluation. */
     public List<Problem> problems() {
         return problems.get();
     }
@@ -137,7 +150,10 @@ public final class Alerts implements AutoCloseable {
         return Duration.ofNanos(Math.max(usual, Math.min(PAUSE_FACTOR * detectionNanos, longest)));
     }
 
-    /** A load balancer that cannot evaluate its problems lets its report expire, so that another one takes over its incidents. */
+    /**
+     * Evaluates the problem list. If the evaluation fails or cannot run yet, this load balancer stops reporting its
+     * incidents to its peers. Once its last report expires, a peer takes over sending alerts.
+     */
     private void evaluateOrWithdraw(PeerView view) {
         boolean evaluated = false;
         try {
@@ -186,8 +202,11 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * The saved incidents count as seen for the lifetime of a message, because this process needs time to find them again. Other load
-     * balancers know better than the file what is still open.
+     * Restores the incidents that were open before a restart. They count as ongoing for {@code MESSAGE_LIFETIME}, which
+     * gives this process time to detect them again instead of reporting them as solved.
+     *
+     * <p>If the cluster has other load balancers, the saved incidents are ignored, because those peers have newer
+     * information.
      */
     private void restore(PeerView view, Instant now) {
         Collection<SharedIncident> open =
@@ -219,7 +238,10 @@ public final class Alerts implements AutoCloseable {
         };
     }
 
-    /** Keeps the queues of webhooks that are still wanted. A new one gets what is open: it may replace one with a wrong address or token. */
+    /**
+     * Creates and removes queues to match the configured webhooks. A newly added webhook is sent all open incidents,
+     * because it may be replacing a misconfigured webhook that never received them.
+     */
     private void updateQueues(AlertConfig settings, String self) {
         Map<Webhook, WebhookQueue> next = new HashMap<>();
         for (Webhook webhook : Set.copyOf(settings.webhooks())) {
@@ -241,7 +263,7 @@ public final class Alerts implements AutoCloseable {
         queues = next;
     }
 
-    /** Created for the first message, because most processes never send one. */
+    /** Returns the HTTP client, which is created lazily because most processes never send an alert. */
     private synchronized BoundedHttpClient client() {
         if (client == null) {
             client = BoundedHttpClient.remote(WebhookRequests.TIMEOUT, WebhookRequests.TIMEOUT.multipliedBy(2));
@@ -249,7 +271,10 @@ public final class Alerts implements AutoCloseable {
         return client;
     }
 
-    /** The last tables of the others. Of one that does not answer any more, only delivered alerts count, and only once. */
+    /**
+     * Returns the incidents that each peer last reported, keyed by member ID. A peer that has left or stopped reporting
+     * is included one last time, with only the incidents whose alerts were delivered.
+     */
     private Map<String, Map<String, SharedIncident>> others(PeerView view, Instant now) {
         Map<String, Map<String, SharedIncident>> others = new HashMap<>();
         Map.copyOf(received).forEach((id, message) -> {
@@ -266,13 +291,19 @@ public final class Alerts implements AutoCloseable {
         return others;
     }
 
-    /** A webhook has accepted a message. The others learn it at once, so that none repeats it if this load balancer dies. */
+    /**
+     * Records that a webhook has accepted a message. Peers are told immediately, so that they do not resend it if this
+     * load balancer dies.
+     */
     private void delivered(AlertMessage message) {
         table.delivered(message);
         publish();
     }
 
-    /** Reports the end of the last incident once, and then sends nothing while there are no incidents. */
+    /**
+     * Sends the open incidents to the peers. When the last incident ends, an empty list is sent once. After that,
+     * nothing is sent until a new incident begins.
+     */
     private void publish() {
         List<SharedIncident> incidents = table.shared();
         if (!incidents.isEmpty() || sharedIncidents) {

@@ -10,24 +10,31 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this load balancer reports the beginning and the end of one incident. Of those that could, the one with the lowest id does it. The
- * others remember that it was reported, so that one of them can report the end. Not thread-safe.
+ * Decides whether this load balancer reports the start and end of an incident. The eligible load balancer with the
+ * lowest ID sends each alert. The others remember that it was sent, so that any of them can report the end. Not
+ * thread-safe.
  */
 final class Incident {
-    /** After the end, it is shared with the others for this long. */
+    /** How long an ended incident is still shared with the other load balancers. */
     private static final Duration REMEMBERED = Duration.ofMinutes(5);
 
-    /** It stays open for so long while its reporter is away. Then it ends, but not as solved. */
+    /**
+     * How long an incident stays open while the member that detected the problem is offline. The incident then ends
+     * with an unknown outcome.
+     */
     static final Duration AWAY_LIMIT = Duration.ofMinutes(10);
 
-    /** A reporter that is back gets so long to find the problem again. */
+    /**
+     * The grace period for a member that detected a problem, went offline and has now returned. If the member does not
+     * detect the problem again within this time, the incident counts as solved.
+     */
     static final Duration RETURN_GRACE = Duration.ofSeconds(15);
 
     private final String self;
     private TrackedProblem tracked;
     private State state = State.NONE;
     private boolean seen;
-    /** Whether this load balancer speaks for all that know the incident. */
+    /** Whether this load balancer sends the alerts for this incident. */
     private boolean responsible;
 
     private Instant since = Instant.EPOCH;
@@ -43,12 +50,13 @@ final class Incident {
     }
 
     /**
-     * Takes what is known now.
+     * Updates the incident from the current observations.
      *
-     * @param found null if this load balancer does not see it
-     * @param others what the others say about it, by their ids
-     * @param after how long it has to be there before it is reported; half of this without it is its end
-     * @return what has to be reported
+     * @param found the local finding, or null if this load balancer does not see the problem
+     * @param others the state reported by each peer, keyed by member ID
+     * @param after how long the problem must persist before it is reported. The incident ends once the problem has been
+     *     absent for half this time
+     * @return the alert to send, if any
      */
     Optional<AlertMessage> update(
             @Nullable TrackedProblem found,
@@ -107,7 +115,8 @@ final class Incident {
         boolean earlier = !isOpen(state) || other.since().isBefore(since);
         if (other.state() == State.TOLD && other.since().isAfter(over) && earlier) {
             if (!isOpen(state)) {
-                // Its end is not reported before this load balancer has looked for as long as the others.
+                // Reset lastSeen for an incident just learned from a peer. Otherwise this load balancer, which may not
+                // have seen the problem yet, would immediately report it as solved.
                 lastSeen = now;
             }
             state = State.TOLD;
@@ -135,14 +144,17 @@ final class Incident {
                         other -> could.test(other.getValue()) && other.getKey().compareTo(self) < 0);
     }
 
-    /** The begin, for a webhook that was added later; empty if it is not open, or if another load balancer reports it. */
+    /**
+     * Returns the start alert for a newly added webhook. Returns empty if the incident is not open or another load
+     * balancer is responsible for it.
+     */
     Optional<AlertMessage> begin() {
         return isOpen(state) && responsible
                 ? Optional.of(new AlertMessage(tracked, since, Optional.empty()))
                 : Optional.empty();
     }
 
-    /** A webhook has accepted a message. */
+    /** Records that a webhook has accepted a message. */
     void delivered(AlertMessage message) {
         if (state == State.TELLING && message.began().equals(since)) {
             state = State.TOLD;

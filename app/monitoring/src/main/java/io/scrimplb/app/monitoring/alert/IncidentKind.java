@@ -4,13 +4,13 @@ import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import java.util.Locale;
 
-/** The kinds of incidents, for programs that get alerts. */
+/** The machine-readable incident kinds that alerts contain. */
 enum IncidentKind {
-    /** An application serves nobody. */
+    /** An application is down. */
     APPLICATION_LOST,
     /** A certificate has expired or will soon. */
     CERTIFICATE_NOT_RENEWED,
-    /** A load balancer does not answer, or has left the cluster without a word. */
+    /** A load balancer is not responding or has left the cluster unexpectedly. */
     LOAD_BALANCER_LOST,
     /** Any other problem. */
     PROBLEM;

@@ -8,18 +8,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The incidents that this load balancer or another one knows. Free of I/O. Not thread-safe. */
+/** Tracks the incidents known to this load balancer or its peers. Performs no I/O. Not thread-safe. */
 final class IncidentTable {
     private final Map<String, Incident> incidents = new TreeMap<>();
 
     /**
-     * Takes what is known now.
+     * Updates all incidents from the latest local and remote observations.
      *
-     * @param self id of this load balancer
-     * @param found what this load balancer sees
-     * @param others what the others said last, by their ids and by {@link TrackedProblem#key}
+     * @param self the ID of this load balancer
+     * @param found the problems that this load balancer currently sees
+     * @param others the incidents that the other load balancers last reported, keyed by member ID and then by {@link
+     *     TrackedProblem#key}
      * @param after see {@link Incident#update}
-     * @return what this load balancer has to report
+     * @return the alerts that this load balancer must send
      */
     List<AlertMessage> update(
             String self,
@@ -49,7 +50,10 @@ final class IncidentTable {
         return messages;
     }
 
-    /** Whether the summary of a solved incident is still true. */
+    /**
+     * Returns whether {@code message} would report an incident as solved although a current problem still has the same
+     * summary.
+     */
     private static boolean goesOn(AlertMessage message, List<TrackedProblem> found) {
         return message.ended().isPresent()
                 && message.outcome() == AlertMessage.Outcome.SOLVED
@@ -59,14 +63,14 @@ final class IncidentTable {
                                 .equals(message.tracked().problem().summary()));
     }
 
-    /** The begin of each open incident for which this load balancer speaks. */
+    /** Returns the start alert of each open incident for which this load balancer is responsible. */
     List<AlertMessage> open() {
         return incidents.values().stream()
                 .flatMap(incident -> incident.begin().stream())
                 .toList();
     }
 
-    /** A webhook has accepted a message. */
+    /** Records that a webhook has accepted a message. */
     void delivered(AlertMessage message) {
         Incident incident = incidents.get(message.tracked().key());
         if (incident != null) {
@@ -74,7 +78,7 @@ final class IncidentTable {
         }
     }
 
-    /** What the others should know. */
+    /** Returns the incident states to send to the peers. */
     List<SharedIncident> shared() {
         return incidents.values().stream().map(Incident::shared).toList();
     }

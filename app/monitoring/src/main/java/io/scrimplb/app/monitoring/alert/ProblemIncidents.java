@@ -26,40 +26,57 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Turns problems into incidents. Problems with the same subject and summary share one, however their messages change, unless they have
- * conditions of their own.
+ * Groups problems into incidents, each of which causes an alert. Not thread-safe.
  *
- * <p>Tenants choose the names of some subjects, and when their problems come and go. So each owner has a quota for each kind of subject, and
- * what is beyond it shares one incident. Only the program chooses kinds. Not thread-safe.
+ * <p>Problems belong to the same incident if they have the same subject, state and key. For problems without a state or
+ * key, the subject and summary are compared.
+ *
+ * <p>Quotas keep a tenant from flooding the operator with alerts, for example by creating many broken applications.
+ * Each tenant and the operator have one quota per kind of subject, such as applications or members. All problems beyond
+ * a quota share a single incident.
  */
 final class ProblemIncidents {
-    /** Incidents of one tenant and kind of subject that are open, or have ended within {@link #QUOTA_PERIOD}. */
+    /**
+     * Maximum number of incidents per tenant and kind of subject. An incident counts while it is open, and for {@link
+     * #QUOTA_PERIOD} after it ends.
+     */
     static final int QUOTA = 10;
 
-    /** The same for the operator, whose lost applications do not count. */
+    /**
+     * Maximum number of open or recently ended incidents per kind of subject, for subjects that belong to the operator.
+     * Incidents about an operator's application being down are exempt from this limit.
+     */
     static final int OPERATOR_QUOTA = 30;
 
     static final Duration QUOTA_PERIOD = Duration.ofHours(1);
 
-    /** Each time an incident returns within {@link #QUOTA_PERIOD}, its end waits so many times longer. So one that comes and goes stays open. */
+    /**
+     * Factor that slows down alerts for a flapping problem. A recurring incident stays open for a while after its
+     * problem disappears. Each recurrence within {@link #QUOTA_PERIOD} multiplies that time by this factor.
+     */
     private static final int DAMPING = 4;
 
-    /** Its problems are single events that the status shows for a while. Anybody who reaches the cluster port can cause them. */
+    /**
+     * The kind of subject whose problems never trigger alerts. Anyone who can reach the cluster port can cause these
+     * one-off problems, and could otherwise flood the operator with alerts.
+     */
     private static final String CLUSTER = "cluster";
 
-    /** Kinds of subjects that have the name of a member. */
+    /** The subject kinds whose name is a member name. */
     private static final Set<String> MEMBER_KINDS = Set.of("member", "backend", "tunnel of");
 
-    /** Characters of a tenant in a message. */
+    /** Maximum length of a tenant name in a message. */
     private static final int MAX_TENANT_CHARS = 100;
 
-    /** Messages in one alert. */
+    /** Maximum number of problem messages in one alert. */
     private static final int MAX_MESSAGES = 3;
 
     /**
-     * @param quota the subject that stands for those beyond the quota; empty if it uses none
-     * @param firing whether it has lasted long enough for an alert
-     * @param hold how long it stays open after its problem has gone
+     * One occurrence of an incident.
+     *
+     * @param quota identifies the incident quota that this occurrence counts toward; empty if no quota applies
+     * @param firing whether the problem has lasted long enough for an alert
+     * @param hold how long the incident stays open after its problem has disappeared
      */
     private record Episode(
             TrackedProblem tracked,
@@ -69,14 +86,14 @@ final class ProblemIncidents {
             boolean firing,
             Duration hold) {}
 
-    /** By the key of the finding. */
+    /** The ongoing occurrence of each incident, keyed by incident ID. */
     private final Map<String, Episode> open = new HashMap<>();
 
     private final List<Episode> ended = new ArrayList<>();
 
     /**
      * @param self this load balancer
-     * @param tenants as {@link #tenants}
+     * @param tenants the function returned by {@link #tenants}
      * @param after see {@link Incident#update}
      */
     List<TrackedProblem> find(
@@ -132,7 +149,10 @@ final class ProblemIncidents {
         return List.copyOf(present.values());
     }
 
-    /** A new episode, or the one for all that is beyond the quota. */
+    /**
+     * Starts a new occurrence of an incident. If the subject's owner has used up its incident quota, returns the
+     * owner's catch-all incident instead. That incident covers all problems beyond the quota.
+     */
     private Episode begin(
             TrackedProblem tracked,
             Subject subject,
@@ -154,7 +174,8 @@ final class ProblemIncidents {
                             .of(object)
                             .withSubject(quota.get())
                             .withSeverity(tracked.problem().severity()));
-            // It has no quota, so it must not come and go.
+            // The quota is used up, so add the problem to the "too many alerts" incident. That incident stays open for
+            // QUOTA_PERIOD after its last problem disappears, so that it cannot itself cause a stream of alerts.
             return open.getOrDefault(
                     others.key(), new Episode(others, Optional.empty(), since, now, false, QUOTA_PERIOD));
         }
@@ -179,7 +200,8 @@ final class ProblemIncidents {
     private static TrackedProblem track(Member self, Problem problem) {
         IncidentKind kind = IncidentKind.of(problem);
         Subject subject = problem.subject();
-        // The address tells two hosts of one name apart, and unlike the member's id it outlives a restart.
+        // If the subject has no name, qualify it with this load balancer's name and address. Two hosts may share a
+        // name, and the member ID would change on restart.
         String place = subject.name().isEmpty()
                 ? subject + " on " + self.name() + " " + AddressText.of(self.address())
                 : subject.toString();
@@ -190,18 +212,24 @@ final class ProblemIncidents {
                 kind, kind == IncidentKind.PROBLEM ? place + " " + detail : subject.name(), problem.withReporter(""));
     }
 
-    /** The name of the subject that stands for those beyond an owner's quota. */
+    /**
+     * Returns the subject name of the catch-all incident. Once a tenant or the operator has used up its quota of
+     * incidents, all its further problems are combined into this one.
+     */
     private static String overflow(String tenant) {
         return tenant.isEmpty()
                 ? "(others)"
                 : "(others of " + tenant.substring(0, Math.min(tenant.length(), MAX_TENANT_CHARS)) + ")";
     }
 
-    /** Finds the tenant of the application or member that a subject names; empty for the operator. */
+    /**
+     * Returns a function that finds the tenant for a problem's subject. The result is the tenant that owns the
+     * application or member, or an empty string if the operator owns it.
+     */
     static Function<Subject, String> tenants(AdminStatus status) {
         Map<Subject, String> known = new HashMap<>();
         return subject -> {
-            // Only a new incident needs it.
+            // Build the map lazily, because only new incidents need it.
             if (known.isEmpty()) {
                 for (LeaseStatus lease : status.leases()) {
                     known.put(new Subject("member", lease.id()), lease.tenant());

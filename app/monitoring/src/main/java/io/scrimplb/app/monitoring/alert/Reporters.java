@@ -14,9 +14,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The members that can report problems now. Their names outlive a restart, except those of tenants. Immutable.
+ * The members that are currently able to report problems. Their names are stable across restarts, except for the
+ * backends of tenants. Immutable.
  *
- * @param backends the names of the backends, by handle
+ * @param backends the backend names, keyed by handle
  */
 record Reporters(Map<String, String> backends, Set<String> present) {
     static Reporters of(PeerView view, List<MemberStatus> members) {
@@ -26,7 +27,8 @@ record Reporters(Map<String, String> backends, Set<String> present) {
         for (MemberStatus member : members) {
             if (member.role() == Role.BACKEND) {
                 Claims claims = member.claims();
-                // A tenant may take the name of another machine.
+                // Use the host name only for the operator's own backends. A tenant could choose a host name that
+                // impersonates another machine.
                 String name =
                         "the backend " + (claims != null && claims.isOperator() ? member.host() : member.handle());
                 backends.put(member.handle(), name);
@@ -42,7 +44,7 @@ record Reporters(Map<String, String> backends, Set<String> present) {
         return "the load balancer " + balancer.name() + " at " + AddressText.of(balancer.address());
     }
 
-    /** The backend that reports a problem; empty if none does. */
+    /** Returns the name of the backend that reported a problem, or an empty string if no backend did. */
     String backend(Problem problem) {
         return backends.getOrDefault(problem.reporter(), "");
     }

@@ -12,18 +12,22 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The state of an incident, as load balancers exchange it.
+ * The state of an incident, in the form that load balancers send to each other.
  *
- * @param tracked its message is dropped
- * @param seen whether that load balancer sees it now
- * @param since when it began
- * @param over the beginning of the last such incident whose end was reported; {@link Instant#EPOCH} if there is none
+ * @param tracked the problem, without its message text
+ * @param seen whether the sending load balancer currently sees the problem
+ * @param since when the incident began
+ * @param over the start time of the most recent occurrence that was reported as ended; {@link Instant#EPOCH} if there
+ *     is none
  */
 record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant since, Instant over) {
-    /** Further incidents are left out, and may then be reported by several load balancers. */
+    /**
+     * Maximum size of the incident list sent to other load balancers. Incidents that do not fit are omitted, which can
+     * lead to duplicate alerts for them.
+     */
     private static final int MAX_MESSAGE_CHARS = 60_000;
 
-    /** The file of open incidents has the names of the constants in upper case. */
+    /** Writes enum constants in upper case, which is the format of the saved incident file. */
     private static final JsonBinding BINDING = JsonBinding.STANDARD
             .with(IncidentKind.class, String.class, IncidentKind::name, IncidentKind::valueOf)
             .with(Problem.Severity.class, String.class, Problem.Severity::name, Problem.Severity::valueOf)
@@ -33,17 +37,20 @@ record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant
             new Codec<>(SharedIncident::write, text -> read(text).values());
 
     enum State {
-        /** Not there, or its end was reported. */
+        /** The incident has not started, or its end has been reported. */
         NONE,
-        /** Not there for long enough to be reported. */
+        /** The problem has not lasted long enough to be reported. */
         PENDING,
-        /** A load balancer tries to report it. */
+        /** A load balancer is trying to deliver the alert. */
         TELLING,
-        /** A webhook has accepted it. */
+        /** A webhook has accepted the alert. */
         TOLD
     }
 
-    /** A line of a message or of the file of open incidents. */
+    /**
+     * The JSON form of one incident. It is written as one line, both in messages between load balancers and in the file
+     * of open incidents.
+     */
     private record Line(
             IncidentKind kind,
             String subject,
@@ -90,7 +97,7 @@ record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant
         return new SharedIncident(tracked.from(member), state, seen, since, over);
     }
 
-    /** Writes a message: one JSON object a line. */
+    /** Encodes incidents as a message with one JSON object per line. */
     static String write(Collection<SharedIncident> incidents) {
         StringBuilder message = new StringBuilder();
         for (SharedIncident incident : incidents) {
@@ -103,10 +110,10 @@ record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant
     }
 
     /**
-     * Reads a message. Leaves out kinds of incidents that this version does not know.
+     * Parses a message, skipping incident kinds that this version does not know.
      *
-     * @return by key
-     * @throws IllegalArgumentException if it is not valid
+     * @return the incidents, keyed by the identity of their problem
+     * @throws IllegalArgumentException if the message is invalid
      */
     static Map<String, SharedIncident> read(String message) {
         Map<String, SharedIncident> incidents = new HashMap<>();

@@ -4,10 +4,11 @@ import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.ProblemCode;
 
 /**
- * A problem with the identity of its incident.
+ * A problem together with the key of its incident.
  *
- * @param subject identifies the incident among those of its kind, on every load balancer
- * @param problem has no message if only another load balancer has seen it. Its reporter is named as in {@link Reporters}
+ * @param subject distinguishes the incident from others of the same kind; identical on every load balancer
+ * @param problem the problem. If it was seen only by another load balancer, its message is empty. See {@link Reporters}
+ *     for how the reporting member is named
  */
 record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
 

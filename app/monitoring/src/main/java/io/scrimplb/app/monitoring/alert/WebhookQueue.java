@@ -20,17 +20,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers messages to one webhook. Sends a message again until the webhook accepts it or refuses it for good. The messages of one incident keep
- * their order; a message that fails lets those of other incidents pass. Used only on the thread of alerts, which it never blocks.
+ * Delivers messages to one webhook, retrying each until it is accepted or permanently rejected. Messages for the same
+ * incident stay in order, but a failing message does not block other incidents. Confined to the alerts thread, which it
+ * never blocks.
  */
 final class WebhookQueue {
     private static final Logger LOG = LoggerFactory.getLogger(WebhookQueue.class);
 
-    /** While more are waiting, the oldest is dropped. */
+    /** Maximum number of queued messages. When the queue is full, the oldest message is dropped. */
     private static final int CAPACITY = 1_000;
 
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
-    /** A webhook can ask for a longer pause, but a wrong header must not silence the alerts of a night. */
+    /** Upper limit for Retry-After, so that a wrong header cannot silence alerts for hours. */
     private static final Duration LONGEST_RETRY_AFTER = Duration.ofMinutes(5);
 
     private final Webhook webhook;
@@ -42,9 +43,9 @@ final class WebhookQueue {
     private final String sender;
 
     private final Deque<AlertMessage> waiting = new ArrayDeque<>();
-    /** Messages of incidents of which one message has failed. They come after all others. */
+    /** The messages of incidents that have had a delivery failure. They are sent after all other messages. */
     private final Deque<AlertMessage> failed = new ArrayDeque<>();
-    /** While a request is under way, and in the pause after a failure. */
+    /** True while a request is in flight or a retry delay is running. */
     private boolean busy;
 
     private int retries;
@@ -82,13 +83,13 @@ final class WebhookQueue {
         sendNext();
     }
 
-    /** Drops what is waiting, because the webhook is not wanted any more. */
+    /** Discards all queued messages because the webhook was removed from the configuration. */
     void drop() {
         waiting.clear();
         failed.clear();
     }
 
-    /** What is wrong with the webhook; empty once it accepts messages again. */
+    /** Returns the current delivery problem, or empty if the webhook is accepting messages. */
     Optional<Problem> problem() {
         return Optional.ofNullable(problem);
     }
@@ -109,7 +110,8 @@ final class WebhookQueue {
                 .whenCompleteAsync(
                         (response, error) -> {
                             if (response == null) {
-                                // A receiver may hang or crash at one message, too.
+                                // The webhook did not respond. This particular message may have made it hang or crash,
+                                // so let the other messages go first.
                                 moveToRetryQueue(next);
                                 retryAfter(backoff.after(retries + 1), IoErrorText.text(error), "");
                             } else {
@@ -155,7 +157,10 @@ final class WebhookQueue {
         }
     }
 
-    /** A webhook may fail at one message and take all others. */
+    /**
+     * Moves a failed message to the back of the retry queue, along with all other messages about the same incident. The
+     * webhook may still accept messages about other incidents.
+     */
     private void moveToRetryQueue(AlertMessage message) {
         for (Deque<AlertMessage> queue : List.of(failed, waiting)) {
             List<AlertMessage> incident = queue.stream()
@@ -178,10 +183,10 @@ final class WebhookQueue {
     }
 
     /**
-     * Keeps a problem until the webhook accepts a message.
+     * Records a delivery problem, which lasts until the webhook accepts a message.
      *
-     * @param kind the same for the same fault, although each answer may have another text
-     * @return whether it is another fault than before
+     * @param kind identifies the type of failure, independently of the response text
+     * @return whether it differs from the previous failure
      */
     private boolean report(String kind, Problem found) {
         if (kind.equals(fault)) {
@@ -192,7 +197,7 @@ final class WebhookQueue {
         return true;
     }
 
-    /** Without the path, which may contain a secret. */
+    /** Returns the webhook's host for use in messages. The path is omitted because it may contain a secret. */
     private String host() {
         return webhook.url().getHost();
     }

@@ -9,7 +9,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 
-/** Makes the requests that webhooks expect. Stateless. */
+/** Builds the HTTP requests for the supported webhook formats. Stateless. */
 final class WebhookRequests {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -66,7 +66,9 @@ final class WebhookRequests {
                 .build();
     }
 
-    /** Headers have no other characters, and names of members come from outside. */
+    /**
+     * Replaces characters that are not allowed in a header. Member names are untrusted and may contain such characters.
+     */
     private static String ascii(String text) {
         return text.replaceAll("[^ -~]", "?");
     }

@@ -16,22 +16,27 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What a webhook answered to a message.
+ * A webhook's response to a message.
  *
- * @param retryAfter how long it wants to be left alone; empty if it did not say. May be long, but is not negative
- * @param text the begin of the body; may contain anything
+ * @param retryAfter the requested retry delay, if any. It may be very long but is never negative
+ * @param text the start of the response body, which is untrusted
  */
 record WebhookResponse(int status, Optional<Duration> retryAfter, String text) {
-    /** Timeout, too early, too many requests: the only client errors that are about the moment and not about the message. */
+    /** The only 4xx statuses that are worth retrying: Request Timeout, Too Early and Too Many Requests. */
     private static final Set<Integer> TEMPORARY = Set.of(408, 425, 429);
 
     private static final int MAX_CHARS = 200;
-    /** Shorter parts of an address are words such as {@code api}. */
+    /**
+     * Minimum length of a URL component that is treated as a secret. Shorter components are words such as {@code api}.
+     */
     private static final int SHORTEST_SECRET = 6;
 
     private static final int MAX_BODY_BYTES = 2_000;
 
-    /** How much of a body to read. Nothing after a success: an endless body must not make the message look lost. */
+    /**
+     * Returns how many body bytes to read. The body of a successful response is skipped, so that an endless body cannot
+     * make the delivery appear to fail.
+     */
     static int limitBytes(int status) {
         return status / 100 == 2 ? 0 : MAX_BODY_BYTES;
     }
@@ -47,12 +52,15 @@ record WebhookResponse(int status, Optional<Duration> retryAfter, String text) {
         return status / 100 == 2;
     }
 
-    /** Whether the same message would be refused again, however often it is sent. */
+    /** Returns whether the rejection is permanent, so that retrying is pointless. */
     boolean isFinal() {
         return status / 100 == 4 && !TEMPORARY.contains(status);
     }
 
-    /** Reads seconds or a date (RFC 9110, section 10.2.3). Ignores anything else. */
+    /**
+     * Parses a Retry-After value given as seconds or a date (RFC 9110, section 10.2.3). Returns empty for anything
+     * else.
+     */
     static Optional<Duration> retryAfter(String header, Instant now) {
         String value = header.strip();
         try {
@@ -66,8 +74,11 @@ record WebhookResponse(int status, Optional<Duration> retryAfter, String text) {
     }
 
     /**
-     * The begin of an answer in one line and in quotation marks, after a space; empty if there is nothing to quote. Many receivers repeat the path of the
-     * request, which may contain a secret. So its parts are left out, and so is the token.
+     * Returns a quoted one-line excerpt of a response, preceded by a space. Returns an empty string if there is nothing
+     * to quote.
+     *
+     * <p>The webhook's token and the parts of its URL are masked. The URL may contain a secret, and many servers echo
+     * it in their responses.
      */
     static String quote(String answer, Webhook webhook) {
         String text = answer;
@@ -89,7 +100,8 @@ record WebhookResponse(int status, Optional<Duration> retryAfter, String text) {
                 .filter(part -> part != null)
                 .flatMap(part -> Stream.of(part.split("[/?&=:;]")))
                 .flatMap(part -> Stream.of(part, URLDecoder.decode(part, StandardCharsets.UTF_8)));
-        // The longest first, because one may be the begin of another.
+        // Sort longest first. If one secret is a prefix of another, masking the shorter one first would leave the rest
+        // of the longer one visible.
         return Stream.concat(parts, webhook.token().stream())
                 .filter(part -> part.length() >= SHORTEST_SECRET)
                 .sorted(Comparator.comparingInt(String::length).reversed());

@@ -1,9 +1,10 @@
 /**
- * Notifies webhooks of incidents, so that nobody needs Prometheus for that. {@link io.scrimplb.app.monitoring.alert.Alerts} is the entry.
+ * Notifies webhooks of incidents without requiring Prometheus. The entry point is {@link
+ * io.scrimplb.app.monitoring.alert.Alerts}.
  *
- * <p>{@link io.scrimplb.app.monitoring.alert.ProblemIncidents} turns the list of problems into incidents.
- * {@link io.scrimplb.app.monitoring.alert.IncidentTable} decides what to report: the load
- * balancers share their tables, so that only one of them reports each incident. {@link io.scrimplb.app.monitoring.alert.WebhookQueue} delivers.
+ * <p>{@link io.scrimplb.app.monitoring.alert.ProblemIncidents} groups problems into incidents. {@link
+ * io.scrimplb.app.monitoring.alert.IncidentTable} decides what to report; the load balancers share their tables so that
+ * each incident is reported only once. {@link io.scrimplb.app.monitoring.alert.WebhookQueue} delivers the messages.
  */
 @NullMarked
 package io.scrimplb.app.monitoring.alert;

@@ -10,7 +10,7 @@ import io.scrimplb.seed.io.JsonBinding;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** {@code /api/v1/doctor}: checks this process and what is around it. Stateless. */
+/** {@code /api/v1/doctor}: checks this process and its environment. Stateless. */
 public final class DoctorResource {
     /** The response. */
     public record Findings(String role, List<Entry> checks) {}
@@ -41,7 +41,7 @@ public final class DoctorResource {
     private DoctorResource() {}
 
     /**
-     * The resource of one process.
+     * Creates the resource for this process.
      *
      * @param role {@code lb} or {@code backend}
      */

@@ -22,7 +22,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 
-/** What can be read about the whole cluster, from any load balancer. Thread-safe. */
+/**
+ * The read-only API resources that describe the whole cluster and are available on every load balancer. Thread-safe.
+ */
 public final class FleetResources {
     private static final String DAY = "24h";
     private static final int USUAL_ROWS = 25;
@@ -88,7 +90,9 @@ public final class FleetResources {
                         .contains(filter));
     }
 
-    /** The first entries of a list that pass a test, as many as the request allows, and the {@code count} of all that do. */
+    /**
+     * Returns the matching entries of a list up to the requested limit, along with the total {@code count} of matches.
+     */
     private JsonNode some(FleetPart part, AdminRequest request, Predicate<JsonNode> wanted)
             throws RequestRefusedException {
         int limit = Readings.number(request, "limit", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
@@ -120,7 +124,10 @@ public final class FleetResources {
         return fleet.read(FleetPart.LOG, query.encode());
     }
 
-    /** A list, or a stream for clients that ask for one, such as an {@code EventSource} of a browser. */
+    /**
+     * Returns the events as a list, or as an event stream if the client requests that, as a browser's {@code
+     * EventSource} does.
+     */
     private Reply events(AdminRequest request) throws IOException {
         String known = request.headers().getOrDefault("last-event-id", "");
         String since = known.isEmpty() ? request.parameter("since").orElse("") : known;

@@ -14,9 +14,9 @@ import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;
 import java.time.Instant;
 import java.util.List;
 
-/** The traffic of the last 30 days, with what has changed meanwhile. Thread-safe. */
+/** The API resources for the traffic history of the last 30 days and the events during that time. Thread-safe. */
 public final class HistoryResources {
-    /** A chart with more marks cannot be read. The newest ones are kept. */
+    /** Maximum number of event marks, beyond which a chart becomes unreadable. The newest marks are kept. */
     private static final int MAX_MARKS = 50;
 
     private final FleetView fleet;

@@ -41,12 +41,14 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The machines of the cluster: who may get in, how each is reached, and how it is doing. Thread-safe. */
+/**
+ * The API resource that lists the cluster's machines with their credentials, connection paths and state. Thread-safe.
+ */
 public final class MachineResource implements Feature, MembershipEvents {
-    /** Names of applications that are listed of a machine. */
+    /** Maximum number of application names listed per machine. */
     private static final int MAX_APPLICATIONS = 10;
 
-    /** What one member serves. */
+    /** A summary of the applications that one member serves. */
     private static final class Offered {
         private final List<String> first = new ArrayList<>();
         private String last = "";
@@ -71,7 +73,7 @@ public final class MachineResource implements Feature, MembershipEvents {
     private final MemberConditions conditions;
     private final Supplier<SharedConfig> shared;
 
-    /** The versions of the backends' programs, by the id of the member. */
+    /** The Scrimp LB version of each backend, keyed by member ID. */
     private final Map<String, String> versions = new ConcurrentHashMap<>();
 
     public MachineResource(
@@ -123,7 +125,9 @@ public final class MachineResource implements Feature, MembershipEvents {
             String host = member.map(MemberStatus::host).orElse(listing.name());
             String handle = member.map(MemberStatus::handle).orElse(host);
             boolean away = listing.present().isEmpty();
-            // The row of a tenant has its Revoke button, and that of a backend with an old secret has the warning.
+            // The console normally shows a backend and a load balancer on the same machine in one row. Use a separate
+            // row if the backend belongs to a tenant (to show a Revoke button) or has an old cluster secret (to show a
+            // warning).
             boolean needsOwnRow = !listing.claims().isOperator() || !listing.hasPresentSecret();
             // A tenant must not pass for the backend on one of the operator's machines.
             boolean needsFullName =
@@ -153,7 +157,10 @@ public final class MachineResource implements Feature, MembershipEvents {
         return listing.role() + ' ' + ClusterIdentity.displayName(listing.name());
     }
 
-    /** Maps the name of each backend that is {@linkplain MemberEntry#backendBeside beside a load balancer} to that load balancer's name. */
+    /**
+     * Maps the name of each backend that runs {@linkplain MemberEntry#backendBeside on the same machine as a load
+     * balancer} to that load balancer's name.
+     */
     private static Map<String, String> balancersByBackend(List<MemberStatus> members) {
         List<MemberEntry> entries = members.stream().map(MemberEntry::of).toList();
         Map<String, String> balancers = new HashMap<>();
@@ -164,7 +171,7 @@ public final class MachineResource implements Feature, MembershipEvents {
     }
 
     private MachineEntry.Activity activity(MemberStatus member, Offered offered, List<HostReport.Entry> loadBalancers) {
-        // A load balancer reports on its own host.
+        // If the member is a load balancer, find the report that it sent about its host.
         Optional<HostReport.Entry> own = loadBalancers.stream()
                 .filter(report -> report.id().equals(member.id()))
                 .findFirst();
@@ -193,7 +200,7 @@ public final class MachineResource implements Feature, MembershipEvents {
         return offered.remote || member.role() == Role.LOAD_BALANCER ? Optional.of("direct") : Optional.empty();
     }
 
-    /** @param address with a port */
+    /** @param address an IP address followed by a port */
     private static @Nullable InetAddress host(String address) {
         return IpLiteral.parse(address.substring(0, Math.max(0, address.lastIndexOf(':'))))
                 .orElse(null);

@@ -13,12 +13,15 @@ import java.io.IOException;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 
-/** What the resources that only read have in common: parameters with their limits, and compressed answers. */
+/** Helpers for read-only resources, which validate parameters and compress responses. */
 final class Readings {
-    /** A shorter answer fits into one packet anyway. */
+    /** Minimum size of a response to compress. Smaller responses fit in one packet anyway. */
     private static final int SHORTEST_COMPRESSED_BYTES = 1_000;
 
-    /** Longer than any name or domain. Questions to other load balancers have to fit into a message. */
+    /**
+     * Maximum length of a text parameter. It exceeds any name or domain, and ensures that queries to other load
+     * balancers fit in a message.
+     */
     private static final int MAX_TEXT_CHARS = 300;
 
     private static final Pattern GZIP = Pattern.compile("(?i)(^|,)\\s*gzip\\s*(,|$|;\\s*q=(1|0\\.0*[1-9]))");
@@ -30,7 +33,10 @@ final class Readings {
 
     private Readings() {}
 
-    /** A resource for viewers. Its answers must have no secrets, because the length of a compressed one tells something about its content. */
+    /**
+     * Creates a GET resource that viewers may read. Its responses must not contain secrets, because the compressed size
+     * leaks information about the content.
+     */
     static Resource resource(String name, Reader reader) {
         return new Resource("GET", "/api/v1/" + name, Access.READ, request -> reply(request, reader));
     }
@@ -51,7 +57,7 @@ final class Readings {
                 .with("Vary", "Accept-Encoding");
     }
 
-    /** Empty if the parameter is missing. */
+    /** Returns a text parameter, or an empty string if it is missing. */
     static String text(AdminRequest request, String name) throws RequestRefusedException {
         return limited(name, request.parameter(name).orElse(""));
     }

@@ -22,11 +22,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 
-/** What {@code scrimp status APP} shows. */
+/** Produces the output of {@code scrimp status APP}. */
 final class ApplicationDetails {
     private static final int MAX_FAILURES = 5;
 
-    /** With the lists {@code applications}, {@code problems}, {@code routes} and {@code requests}, all only about this application. */
+    /**
+     * The {@code applications}, {@code problems}, {@code routes} and {@code requests} lists, filtered to this
+     * application.
+     */
     private final ObjectNode all;
 
     private final Status view;
@@ -40,7 +43,8 @@ final class ApplicationDetails {
         copy(fleet, "problems", entry -> entry.path("object").asText().equals(subject));
         Status selected = reader.bind(all);
         if (selected.applications().isEmpty()) {
-            // An application that was refused has only its problem.
+            // The application is either unknown or was rejected. If it was rejected, the problem list has the reason,
+            // so show that.
             throw selected.problems().isEmpty()
                     ? ProcessApi.unknown(name, fleet.path("applications"))
                     : new CommandFailure(

@@ -30,9 +30,9 @@ import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp doctor}. */
+/** Implements {@code scrimp doctor}, which diagnoses the local processes and their environment. */
 public record DoctorCommand(CommandContext context) {
-    /** The process needs up to {@link Doctor#LIMIT} for the answer. */
+    /** Response timeout. The process may take up to {@link Doctor#LIMIT} to run the checks. */
     private static final Duration ANSWER = Doctor.LIMIT.plusSeconds(3);
 
     public CommandSpec spec() {
@@ -55,7 +55,7 @@ public record DoctorCommand(CommandContext context) {
     private int examine(LoadedConfig loaded) {
         ProcessSearch search = ProcessSearch.of(loaded);
         Map<String, List<Entry>> findings = new LinkedHashMap<>();
-        // Both roles may run on one machine.
+        // Query every local process, because a machine may run both a load balancer and a backend.
         search.all().forEach(process -> findings.put(process.address(), ask(process)));
         if (findings.isEmpty()) {
             findings.put("", offline(loaded, search.places()));

@@ -27,16 +27,22 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp logs}. Follows by asking again and again, so it goes on through a restart or a replacement of the load balancer. */
+/**
+ * Implements {@code scrimp logs}. Follow mode uses polling, so it continues across a restart or replacement of the load
+ * balancer.
+ */
 public final class LogsCommand {
     private static final String LOG = "/api/v1/log";
     private static final int DEFAULT_LINES = 50;
     private static final Duration PAUSE = Duration.ofMillis(500);
 
-    /** Each question also covers this time before the last answer, which may have been kept or on its way for a moment. */
+    /**
+     * The overlap between the time ranges of consecutive polls, in seconds. Without it, requests could be missed when a
+     * poll's response is cached or delayed.
+     */
     private static final int OVERLAP_SECONDS = 3;
 
-    /** Requests that are remembered, so that none is printed twice. Several answers' worth. */
+    /** Number of requests remembered to avoid printing duplicates, enough for several responses. */
     private static final int MAX_REMEMBERED = 10 * LogQuery.MAX_LIMIT;
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
@@ -105,7 +111,8 @@ public final class LogsCommand {
                             ? "No request has failed."
                             : "No requests yet. Use -f to wait for new requests.");
         }
-        // An error of the output means that the program behind a pipe has ended.
+        // Keep polling until writing to stdout fails, which happens when the output is piped to a program that has
+        // exited.
         while (follow.getAsBoolean() && !context.out().checkError()) {
             Thread.sleep(PAUSE.toMillis());
             long asked = System.nanoTime();
@@ -119,7 +126,7 @@ public final class LogsCommand {
         return ExitCode.OK;
     }
 
-    /** The requests that no earlier answer had, the oldest first. */
+    /** Fetches the requests that have not been seen before, oldest first. */
     private List<RequestEntry> fresh(ProcessApi process, long withinSeconds) {
         Log answer = process.get(
                 LOG + "?limit=" + LogQuery.MAX_LIMIT + "&within=" + withinSeconds + "&errors=" + errors.getAsBoolean()
@@ -132,7 +139,8 @@ public final class LogsCommand {
                         : "requests handled by " + unanswered.get(0) + " are missing, because it is not responding");
         List<RequestEntry> fresh = new ArrayList<>();
         for (RequestEntry request : answer.log()) {
-            // With the time, because the serial numbers begin again after a restart.
+            // Skip requests that were already printed. The key includes the time, because a load balancer reuses serial
+            // numbers after a restart.
             if (seen.add(request.loadBalancer() + " " + request.serial() + " " + request.time())) {
                 fresh.add(request);
             }
@@ -144,7 +152,7 @@ public final class LogsCommand {
         return fresh;
     }
 
-    /** Says it once while it lasts. */
+    /** Prints a warning unless it repeats the previous warning. */
     private void warn(String text) {
         if (!text.isEmpty() && !text.equals(trouble)) {
             context.err().println("scrimp: " + text);
@@ -159,7 +167,7 @@ public final class LogsCommand {
         context.out().flush();
     }
 
-    /** One request for people, with the time of this machine's zone. */
+    /** Formats a request as a human-readable line in the local time zone. */
     static String line(RequestEntry request) {
         long omitted = Objects.requireNonNullElse(request.omitted(), 0L);
         return "%s  %-12s %3s %6s  %s%s %s%s%s"

@@ -20,12 +20,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp status}. */
+/** Implements {@code scrimp status}, which shows the state of the applications and machines. */
 public record StatusCommand(CommandContext context) {
-    /** Rows of each table, so that all of it fits on a screen. */
+    /** Maximum number of rows per table, so that the output fits on one screen. */
     private static final int MAX_ROWS = 12;
 
-    /** Problems matter more than the size of a screen. */
+    /** Maximum number of problems shown. Showing problems is more important than fitting on one screen. */
     private static final int MAX_PROBLEMS = 100;
 
     public CommandSpec spec() {

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a process how the cluster does. Thread-safe. */
+/** Fetches the cluster status from a running process. Thread-safe. */
 final class StatusReader {
     private static final String API = "/api/v1/";
 
@@ -31,17 +31,18 @@ final class StatusReader {
         this.secured = status.path("secured").asBoolean(true);
     }
 
-    /** Whether the process is a backend, which knows little about the cluster. */
+    /** Returns whether the process is a backend, which has little information about the cluster. */
     boolean ofBackend() {
         return backend;
     }
 
-    /** An object with the lists {@code applications}, {@code members} and {@code problems}. */
+    /** Returns a JSON object with the {@code applications}, {@code members} and {@code problems} lists. */
     ObjectNode read() {
         if (backend && process.get(API + "status") instanceof ObjectNode status) {
             return status;
         }
-        // The members and problems of all load balancers, too, and who of them did not answer.
+        // Assemble the status from three API resources. Each covers all load balancers, and lists those that did not
+        // respond under "unanswered".
         ObjectNode all = JsonNodeFactory.instance.objectNode().put("secured", secured);
         for (String part : new String[] {"problems", "members", "applications"}) {
             JsonNode answer = process.get(API + part);
@@ -98,7 +99,10 @@ final class StatusReader {
 
     private record OfBackend(List<Offered> applications, List<MemberEntry> members, List<ProblemEntry> problems) {}
 
-    /** A backend knows no traffic, lists routes in place of domains, and lists an endpoint only while it sleeps. */
+    /**
+     * An application as listed in a backend's status. Unlike a load balancer's entry, it has no traffic figures and has
+     * routes instead of domains. It lists an endpoint only while the application is asleep.
+     */
     private record Offered(String name, @Nullable String protocol, List<String> routes, List<Sleeping> endpoints) {
         ApplicationEntry toEntry() {
             return new ApplicationEntry(

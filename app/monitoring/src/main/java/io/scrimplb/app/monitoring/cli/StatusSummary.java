@@ -15,14 +15,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Puts the list of problems into a word for each application, and into one sentence. Stateless. */
+/** Summarizes the problem list as a short state for each application and one sentence for the cluster. Stateless. */
 final class StatusSummary {
-    /** Conditions of problems, the worst first. */
+    /** Problem conditions, from most to least severe. */
     private static final List<String> WORST = List.of(Problem.DOWN, Problem.FAILING, Problem.DEGRADED);
 
     private StatusSummary() {}
 
-    /** The worst first, then those with most errors, then by name. */
+    /** Returns a comparator that orders applications by severity, then by error rate, then by name. */
     static Comparator<ApplicationEntry> byTrouble(Status fleet) {
         Map<String, List<ProblemEntry>> problems = fleet.problemsByApplication();
         return Comparator.comparingInt(
@@ -39,12 +39,12 @@ final class StatusSummary {
                 .orElse(WORST.size() + 1);
     }
 
-    /** Whether clients get the message of a maintenance. */
+    /** Returns whether clients are receiving the maintenance page. */
     private static boolean isClosed(ApplicationEntry application) {
         return application.errors().getOrDefault("maintenance", 0.0) > 0;
     }
 
-    /** The state of an application in a few words. */
+    /** Returns a short description of an application's state. */
     static String state(Status fleet, ApplicationEntry application) {
         List<Condition> conditions =
                 application.endpoints().stream().map(Endpoint::condition).toList();
@@ -70,7 +70,7 @@ final class StatusSummary {
                 : (serving.stream().allMatch(Condition::isHeld) ? serving.get(0).state() : "ok") + detail;
     }
 
-    /** Returns one sentence about each version that does not simply serve. */
+    /** Returns one sentence for each version that is not in the normal serving state. */
     static List<String> versions(ApplicationEntry application) {
         return application.versions().stream()
                 .filter(version -> version.state() != RolloutPlan.Role.SERVING)
@@ -79,12 +79,15 @@ final class StatusSummary {
                 .toList();
     }
 
-    /** A backend lists an endpoint of an application only while the application sleeps. */
+    /**
+     * Returns the application's name for display on a backend, adding "(sleeping)" if it is asleep. The check relies on
+     * the backend's status omitting the endpoints of applications that are awake.
+     */
     static String nameAtBackend(ApplicationEntry application) {
         return application.name() + (application.endpoints().isEmpty() ? "" : " (sleeping)");
     }
 
-    /** One sentence about the cluster, with cause and cure if something is wrong. */
+    /** Returns a one-sentence summary of the cluster, including the cause and fix if there is a problem. */
     static String sentence(Status fleet) {
         return trouble(fleet)
                 .orElseGet(() -> "No known problem: "
@@ -95,7 +98,7 @@ final class StatusSummary {
                         + ", served by " + count(fleet, Role.LOAD_BALANCER));
     }
 
-    /** The first problem, or else what keeps clients from being served. */
+    /** Returns the first problem, or any other reason why clients are not being served. */
     static Optional<String> trouble(Status fleet) {
         int more = fleet.problems().size() - 1;
         if (more >= 0) {
@@ -117,7 +120,7 @@ final class StatusSummary {
                         + " closed for maintenance");
     }
 
-    /** Number and name of the members with a role. */
+    /** Formats the number of members with a role, such as "2 backends". */
     static String count(Status fleet, Role role) {
         return count(
                 fleet.members().stream().filter(member -> member.role() == role).count(), name(role));

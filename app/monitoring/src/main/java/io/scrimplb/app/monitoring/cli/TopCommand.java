@@ -11,10 +11,10 @@ import io.scrimplb.app.monitoring.report.Status;
 import java.io.IOException;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp top}. */
+/** Implements {@code scrimp top}, which shows live traffic. */
 public record TopCommand(CommandContext context) {
     private static final long INTERVAL_MILLIS = 1_000;
-    /** For output that is not a terminal. */
+    /** The line width when the output is not a terminal. */
     private static final int PLAIN_COLUMNS = 160;
 
     private static final char QUIT = 'q';
@@ -69,7 +69,7 @@ public record TopCommand(CommandContext context) {
                         fleet = reader.traffic();
                         failure = "";
                     } catch (CommandFailure e) {
-                        // It may restart, and then goes on.
+                        // Keep polling, because the load balancer may be restarting.
                         failure = "The statistics are out of date: " + e.getMessage();
                     }
                     next = System.nanoTime();

@@ -11,12 +11,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The table of {@code scrimp top}: what it shows, and in which order. Not thread-safe. */
+/** Renders and sorts the table for {@code scrimp top}. Not thread-safe. */
 final class TopTable {
-    /** A row moves up only if its value is this much higher than the one above, so that the table stays readable. */
+    /**
+     * A row moves up only if its value exceeds the row above by this factor, which keeps the order stable enough to
+     * read.
+     */
     private static final double CLEARLY = 1.2;
 
-    /** What rows can be sorted by, with the key that chooses it. */
+    /** The sort orders, each with the key that selects it. */
     enum Order {
         REQUESTS('r', "requests"),
         ERRORS('e', "errors"),
@@ -51,7 +54,7 @@ final class TopTable {
     private boolean endpoints;
     private List<String> before = List.of();
 
-    /** Reacts to a key; ignores those without a meaning. */
+    /** Handles a key press. Unknown keys are ignored. */
     void press(char key) {
         if (key == 'a') {
             endpoints = false;
@@ -67,9 +70,9 @@ final class TopTable {
     }
 
     /**
-     * The lines for a terminal of this size.
+     * Renders the table for a terminal of the given size.
      *
-     * @param failure why the figures are old; empty if they are not
+     * @param failure the reason why the data is stale, or empty if it is current
      */
     List<String> lines(Status fleet, String failure, int rows, int columns) {
         List<Row> sorted = sort(endpoints ? endpoints(fleet) : applications(fleet));
@@ -154,7 +157,10 @@ final class TopTable {
         return rows;
     }
 
-    /** Starts with the last order. New rows come last, and all rise to their place at once. */
+    /**
+     * Sorts the rows by descending value, without letting similar rows swap places on every refresh. Starting from the
+     * previous order, with new rows last, a row moves up only past rows with a clearly lower value.
+     */
     private List<Row> sort(List<Row> rows) {
         Map<String, Integer> places = new HashMap<>();
         before.forEach(id -> places.put(id, places.size()));

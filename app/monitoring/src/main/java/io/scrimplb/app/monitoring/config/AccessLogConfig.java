@@ -4,11 +4,11 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The access log.
+ * The access log settings.
  *
- * @param file file to write to; empty for standard output
- * @param maxBytes size from which on a new file begins; 0 for no limit
- * @param keep number of earlier files to keep
+ * @param file the file to write to; empty for standard output
+ * @param maxBytes the size at which the file is rotated; 0 for no limit
+ * @param keep the number of rotated files to keep
  */
 public record AccessLogConfig(Format format, Optional<Path> file, long maxBytes, int keep) {
     /** Format of a line. */

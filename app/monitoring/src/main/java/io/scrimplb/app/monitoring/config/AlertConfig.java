@@ -6,10 +6,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The receivers of alerts.
+ * The alert settings.
  *
- * @param after how long something has to be wrong before it is an incident, at least 1 s. An incident ends after half of this time without it
- * @param webhooks empty for no alerts
+ * @param after how long a problem must persist to become an incident; at least 1 s. The incident ends once the problem
+ *     has been absent for half this time
+ * @param webhooks the receivers; empty to disable alerts
  */
 public record AlertConfig(Duration after, List<Webhook> webhooks) {
     public AlertConfig {
@@ -17,18 +18,18 @@ public record AlertConfig(Duration after, List<Webhook> webhooks) {
     }
 
     /**
-     * Gets each message by HTTP POST.
+     * An endpoint that receives each alert as an HTTP POST.
      *
      * @param url may contain a secret, so it must not be logged
-     * @param token for the header {@code Authorization: Bearer}
+     * @param token the token for the {@code Authorization: Bearer} header
      */
     public record Webhook(URI url, Format format, Optional<String> token) {}
 
-    /** What a webhook understands. */
+    /** The message format of a webhook. */
     public enum Format {
         /** A JSON object. */
         JSON,
-        /** The text and headers of ntfy. */
+        /** Plain text with the headers that ntfy expects. */
         NTFY
     }
 }

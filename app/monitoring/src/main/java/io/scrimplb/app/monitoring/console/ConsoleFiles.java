@@ -10,22 +10,25 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The files of the console. Everybody may read them, because they contain no data; the page asks for a token when the
- * API wants one. Thread-safe.
+ * Serves the console's static files. They are public because they contain no data, and the page asks for a token when
+ * the API requires it. Thread-safe.
  */
 public final class ConsoleFiles {
     static final String PAGE = "index.html";
     private static final String PREACT = "/META-INF/resources/webjars/preact/10.28.0/";
     private static final String HTM = "/META-INF/resources/_static/htm/3.1.1/";
 
-    /** Only files and requests of this address. No inline script or style, no frame, no base address. */
+    /**
+     * The Content Security Policy. It allows only same-origin resources and requests, and forbids inline scripts and
+     * styles, framing and base URLs.
+     */
     private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
             + " img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     private static final String SCRIPT = "text/javascript; charset=utf-8";
     private static final String STYLE = "text/css; charset=utf-8";
 
-    /** Names in requests, with the type and the place of each file. */
+    /** Maps each file name in a request to its content type and resource path. */
     static final Map<String, ConsoleFile> FILES = Map.ofEntries(
             script("main.js"),
             script("api.js"),

@@ -26,7 +26,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Looks for ways around {@code auth}, and for passwords that travel in clear text. Stateless. */
+/** Checks whether {@code auth} can be bypassed, and whether passwords are sent in clear text. Stateless. */
 final class AuthCheck {
 
     static final String NAME = "auth";
@@ -34,9 +34,9 @@ final class AuthCheck {
     private AuthCheck() {}
 
     /**
-     * At a load balancer.
+     * Runs the check on a load balancer.
      *
-     * @param listensEverywhere whether the program at an address of this machine also listens on all others
+     * @param listensEverywhere tests whether the program at a local address listens on all interfaces
      */
     static List<Problem> run(ProxySpec spec, Predicate<InetSocketAddress> listensEverywhere) {
         Map<String, Set<String>> hosts = spec.routes().stream()
@@ -72,7 +72,10 @@ final class AuthCheck {
                 : List.copyOf(warnings);
     }
 
-    /** Behind a trusted proxy, a port without TLS is usual. */
+    /**
+     * Returns a port that serves the application without TLS, if there is one. If trusted proxies are configured,
+     * listeners without TLS are not reported, because a proxy in front may terminate TLS.
+     */
     private static Optional<String> clearTextPort(ProxySpec spec, String application) {
         Set<String> unencrypted = spec.listeners().stream()
                 .filter(listener -> listener instanceof HttpListenerSpec http
@@ -88,7 +91,7 @@ final class AuthCheck {
                 .findFirst();
     }
 
-    /** At a backend, which knows only the filters of its own applications. */
+    /** Runs the check on a backend, which knows only the filters of its own applications. */
     static List<Problem> run(List<Application> applications, IntPredicate isOpen) {
         return applications.stream()
                 .filter(application -> application.hasPort()
@@ -107,7 +110,10 @@ final class AuthCheck {
                         .isPresent();
     }
 
-    /** Whether another program listens on a port at all addresses. The ports of this process let only load balancers in. */
+    /**
+     * Returns whether another program listens on the port on all interfaces. This process's own ports are ignored,
+     * because they admit only load balancers.
+     */
     static boolean listensEverywhere(int port) {
         return SocketTable.listeners(port).stream()
                 .anyMatch(socket -> socket.local().getAddress().isAnyLocalAddress() && !PortOwner.isOwn(socket));

@@ -22,14 +22,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** What {@code scrimp doctor} checks at a backend. */
+/** The {@code scrimp doctor} checks for a backend. */
 public final class BackendChecks {
     /**
-     * What the backend knows when a check starts.
+     * The backend's state at the start of a check.
      *
-     * @param announcement what it offers
-     * @param addresses at which an application may listen
-     * @param problems all problems of the status
+     * @param announcement the backend's current announcement
+     * @param addresses returns the addresses on which an application may listen
+     * @param problems all problems in the backend's status
      */
     public record Snapshot(
             ClusterView view,

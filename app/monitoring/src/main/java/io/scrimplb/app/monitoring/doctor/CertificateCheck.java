@@ -9,7 +9,10 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 
-/** Says when the certificates for clients end, if nothing is wrong with them. Stateless. */
+/**
+ * A doctor check that reports the next expiry among the server certificates. The expiry is omitted if any certificate
+ * has a known problem. Stateless.
+ */
 final class CertificateCheck {
     static final String NAME = "certificates";
 
@@ -22,7 +25,8 @@ final class CertificateCheck {
         if (certificates.stream()
                 .anyMatch(one -> one.origin() == CertificateSource.SELF_SIGNED
                         || one.problem().isPresent())) {
-            // The list of problems has all others.
+            // Report only certificates that are still being ordered. Other certificate issues already appear in the
+            // general problem list.
             return certificates.stream()
                     .filter(CertificateStatus::isBeingOrdered)
                     .flatMap(certificate -> certificate.problem().stream())

@@ -11,18 +11,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Checks whether there is room for what the process writes. Stateless. */
+/** Checks that there is enough disk space for the files that the process writes. Stateless. */
 final class DiskCheck {
     static final String NAME = "disk";
 
-    /** Enough for certificates and the shared configuration. */
+    /** The minimum free space needed for certificates and the shared configuration. */
     private static final long NEEDED_BYTES = 16L << 20;
-    /** A busy access log fills this in less than an hour. */
+    /** The warning threshold for free space. A busy access log can fill this in less than an hour. */
     private static final long NEAR_BYTES = 512L << 20;
 
     private DiskCheck() {}
 
-    /** @param paths files or directories by what they are for. They need not exist yet */
+    /** @param paths the files or directories to check, keyed by purpose. They need not exist yet */
     static List<Problem> run(Map<String, Path> paths) {
         List<Problem> findings = new ArrayList<>();
         paths.forEach((purpose, path) -> {
@@ -39,7 +39,12 @@ final class DiskCheck {
         return bad.isEmpty() ? List.of(DoctorFinding.DISK_SUFFICIENT.of()) : bad;
     }
 
-    /** @param totalBytes a small disk that is mostly empty is no reason to worry, such as a volume for the certificates alone */
+    /**
+     * Checks whether a disk is running out of space. A disk that is at least half empty causes no warning as long as it
+     * has {@code NEEDED_BYTES} free, because some volumes are simply small.
+     *
+     * @param totalBytes the size of the disk
+     */
     static Problem evaluate(String purpose, Path path, long freeBytes, long totalBytes) {
         Problem nearlyFull = DoctorFinding.DISK_NEARLY_FULL.of(freeBytes >> 20, path, purpose);
         if (freeBytes < NEEDED_BYTES) {

@@ -21,24 +21,26 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Runs checks side by side, with a common time limit. Thread-safe. */
+/** Runs checks in parallel with a shared timeout. Thread-safe. */
 public final class Doctor {
-    /** For all checks together. A check that takes longer is reported as unknown. */
+    /** The timeout for all checks together. A check that takes longer is reported as unknown. */
     public static final Duration LIMIT = Duration.ofSeconds(8);
 
     static final String CLUSTER = "cluster";
     static final String ALERTS = "alerts";
     static final String REQUESTS = "requests";
 
-    /** Entries of the list of problems; the others are only counted. */
+    /** Maximum number of known problems to list. The rest are only counted. */
     private static final int MAX_KNOWN = 100;
 
-    /** Findings of one check; the others are only counted. */
+    /** Maximum number of findings to list per check. The rest are only counted. */
     private static final int MAX_FINDINGS = 20;
 
     /**
-     * @param name the name under which it is reported if it cannot be completed
-     * @param body runs on a thread of its own, so it may block. Is interrupted at the time limit
+     * A single diagnostic check.
+     *
+     * @param name the name to report if the check fails to complete
+     * @param body performs the check on its own thread, so it may block. It is interrupted at the time limit
      */
     record Check(String name, Callable<List<Problem>> body) {}
 
@@ -56,9 +58,11 @@ public final class Doctor {
     }
 
     /**
-     * @param known supplies the known problems. They are listed first, and no check reports "ok" for a subject that has
-     *     one
-     * @param checks called for each run, so that the checks take no memory until somebody asks for them
+     * Creates a doctor that lists already known problems first, followed by the results of its checks. An "ok" result
+     * is omitted if its subject has a known problem.
+     *
+     * @param known supplies the already known problems
+     * @param checks creates the checks for each run, so that they use no memory between runs
      */
     Doctor(Callable<List<Problem>> known, Supplier<List<Check>> checks, Duration limit) {
         this.known = known;
@@ -67,8 +71,7 @@ public final class Doctor {
     }
 
     /**
-     * Runs all checks. Blocks for {@link #LIMIT} at most. If they are running already, returns those findings, so that
-     * many callers cost as much as one.
+     * Runs all checks, blocking for at most {@link #LIMIT}. Concurrent callers share the result of a single run.
      *
      * @return the findings in the order of the checks
      */
@@ -87,7 +90,7 @@ public final class Doctor {
         try {
             mine.complete(runAll());
         } catch (RuntimeException | Error e) {
-            // No findings would look like good ones to those who wait.
+            // Propagate the failure, because waiting callers would take an empty list to mean that all is well.
             mine.completeExceptionally(e);
         } finally {
             synchronized (this) {
@@ -124,7 +127,10 @@ public final class Doctor {
         }
     }
 
-    /** A machine that is off may be the cause of hundreds of findings. */
+    /**
+     * Truncates a list of findings and appends the number omitted. A single offline machine can cause hundreds of
+     * findings.
+     */
     private static List<Problem> shortened(List<Problem> findings, int most) {
         int more = findings.size() - most;
         if (more <= 0) {

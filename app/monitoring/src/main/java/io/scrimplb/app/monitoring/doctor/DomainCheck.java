@@ -24,19 +24,19 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Checks whether the domains of the applications lead to a load balancer of this cluster. Stateless. */
+/** Checks whether the applications' domains resolve to a load balancer in this cluster. Stateless. */
 final class DomainCheck {
     static final String NAME = "dns";
 
-    /** Domains that are looked up. */
+    /** Maximum number of domains to look up. */
     private static final int MAX_DOMAINS = 200;
 
     private static final int THREADS = 16;
-    /** For all names. A name server that does not answer keeps the system waiting for 10 s. */
+    /** The timeout for all lookups together. The system resolver would wait 10 s for an unresponsive name server. */
     private static final int SECONDS = 5;
-    /** Domains in one line. */
+    /** Maximum number of domains listed in one message. */
     private static final int MAX_LISTED = 5;
-    /** Stands for any name that a wildcard covers. */
+    /** The sample label used to look up a wildcard domain. */
     private static final String ANY_LABEL = "scrimp-doctor.";
 
     private DomainCheck() {}
@@ -88,7 +88,8 @@ final class DomainCheck {
                         .filter(address -> !own.contains(address))
                         .findFirst()
                         .orElseThrow();
-                // Behind address translation (NAT), the load balancers do not know their public addresses.
+                // The domain resolves to an unrecognized address, which could still be our public address behind NAT.
+                // Call it wrong only if it is private, or if we know our own public address in that IP family.
                 boolean known = PrivateAddresses.isPrivate(other)
                         || own.stream().anyMatch(ours -> !PrivateAddresses.isPrivate(ours) && sameFamily(ours, other));
                 (known ? foreign : translated).add(domain + " (" + other.getHostAddress() + ")");
@@ -97,7 +98,7 @@ final class DomainCheck {
         String wanted = own.stream()
                 .sorted((a, b) -> Boolean.compare(PrivateAddresses.isPrivate(a), PrivateAddresses.isPrivate(b)))
                 .findFirst()
-                // A record has no room for the name of a network interface.
+                // Strip the zone ID, which cannot appear in a DNS record.
                 .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
                 .orElse("a load balancer");
         List<Problem> findings = new ArrayList<>();
@@ -119,7 +120,7 @@ final class DomainCheck {
         return findings;
     }
 
-    /** The domains in the routes of applications. */
+    /** Returns the domains used in the applications' routes. */
     static Set<String> domains(List<ApplicationStatus> applications) {
         Set<String> domains = new TreeSet<>();
         for (ApplicationStatus application : applications) {

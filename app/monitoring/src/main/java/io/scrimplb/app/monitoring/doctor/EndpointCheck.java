@@ -24,16 +24,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Looks for endpoints that accept no connection, and are not on the list of problems yet. Stateless. */
+/** Finds endpoints that do not accept connections and are not yet in the problem list. Stateless. */
 final class EndpointCheck {
     static final String NAME = "applications";
 
     /**
-     * Endpoints that are tried. If all of them are silent, that takes 6 s, less than {@link Doctor#LIMIT}. A fleet with
-     * more has its health checks for the others.
+     * Maximum number of endpoints to probe. If none responds, probing takes 6 s, which is within {@link Doctor#LIMIT}.
+     * Any further endpoints are left to the health checks.
      */
     private static final int MAX_ENDPOINTS = 4 * Prober.PARALLEL;
-    /** Enough for a lost packet, which is sent again after 1 s. */
+    /** The connect timeout, which allows for one retransmission after 1 s. */
     private static final Duration CONNECT = Duration.ofMillis(1_500);
 
     private EndpointCheck() {}
@@ -54,7 +54,7 @@ final class EndpointCheck {
         return findings;
     }
 
-    /** The line for applications with the protocol udp that have no known problem. */
+    /** Returns a finding that lists the UDP applications without known problems, which cannot be probed. */
     static Optional<Problem> notAsked(Stream<String> udp, Set<String> reported) {
         String names = udp.filter(name -> !reported.contains(name))
                 .distinct()
@@ -75,7 +75,8 @@ final class EndpointCheck {
                 }
                 InetSocketAddress address = address(endpoint.address());
                 if (endpoint.facts().containsKey(EndpointFact.SLEEPING)) {
-                    // It has failed to start, which is a known problem.
+                    // Do not probe a sleeping application that failed to start. That failure is already reported as a
+                    // problem.
                     continue;
                 }
                 if (isWanted(endpoint) && TunnelAddress.is(address.getAddress())) {
@@ -91,7 +92,7 @@ final class EndpointCheck {
         applications.forEach(application -> evaluate(application, results, reported, findings));
         long healthy = count(applications, results, EnumSet.of(Result.LISTENING));
         if (healthy > 0) {
-            // Without those that are out of service on purpose.
+            // Applications that were deliberately taken out of service are not counted.
             long all = count(applications, results, EnumSet.allOf(Result.class))
                     + applications.stream()
                             .filter(application -> application.endpoints().isEmpty())
@@ -107,7 +108,10 @@ final class EndpointCheck {
         return findings;
     }
 
-    /** Null if it was not tried. No socket leads into a tunnel, so there it counts what the proxy has found for this application. */
+    /**
+     * Returns an endpoint's probe result, or null if it was not probed. An endpoint behind a tunnel cannot be probed
+     * directly, so it counts as refusing connections if the proxy has ejected it.
+     */
     private static @Nullable Result result(EndpointStatus endpoint, Map<String, Result> results) {
         Result found = results.get(endpoint.address());
         return found != null
@@ -118,13 +122,13 @@ final class EndpointCheck {
                 : found;
     }
 
-    /** Whether it is in service. */
+    /** Returns whether the endpoint is in service, meaning neither draining nor disabled. */
     private static boolean isWanted(EndpointStatus endpoint) {
         return !endpoint.facts().containsKey(EndpointFact.DRAINING)
                 && !endpoint.facts().containsKey(EndpointFact.DISABLED);
     }
 
-    /** Applications with such a result. */
+    /** Counts the applications that have an endpoint with one of the given results. */
     private static long count(
             List<ApplicationStatus> applications, Map<String, Result> results, EnumSet<Result> wanted) {
         return applications.stream()
@@ -158,7 +162,7 @@ final class EndpointCheck {
                 .collect(Collectors.toSet());
     }
 
-    /** Reads {@code ADDRESS:PORT}. Looks up no name, because endpoints have addresses. */
+    /** Parses {@code ADDRESS:PORT}. No DNS lookup occurs, because endpoints always have IP addresses. */
     private static InetSocketAddress address(String text) {
         Seed parsed = Seed.parse(text, Seed.DEFAULT_PORT);
         return new InetSocketAddress(parsed.address(), parsed.port());

@@ -14,13 +14,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Checks whether clients reach the UDP ports of HTTP/3. Nobody notices a closed one otherwise, because browsers go on by TCP.
+ * Checks whether clients can reach the HTTP/3 UDP ports. A blocked port would otherwise go unnoticed, because browsers
+ * fall back to TCP.
  *
- * @param ports the bound ones, each with the number of connections that it got from public addresses
+ * @param ports the bound ports, each with the number of connections received from public addresses
  */
 record Http3Check(SortedMap<Integer, Long> ports) {
 
-    /** Leaves out ports that are only for this machine. */
+    /** Collects the proxy's HTTP/3 ports, except ports bound to loopback. */
     static Http3Check of(ProxyEngine proxy) {
         SortedMap<Integer, Long> ports = new TreeMap<>();
         Map<String, InetSocketAddress> bound = proxy.boundListeners();
@@ -33,12 +34,12 @@ record Http3Check(SortedMap<Integer, Long> ports) {
         return new Http3Check(ports);
     }
 
-    /** What to ask the other load balancers. */
+    /** Returns the ports for the other load balancers to probe. */
     List<Integer> questions() {
         return ports.keySet().stream().map(PeerProbe::quic).toList();
     }
 
-    /** @param others their answers; empty if there is no other load balancer */
+    /** @param others the probe results from the other load balancers, if there are any */
     List<Problem> run(List<PeerResult> others) {
         List<Problem> findings = new ArrayList<>();
         ports.forEach((port, connections) -> {

@@ -35,7 +35,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** What {@code scrimp doctor} checks at a load balancer. Each check asks the suppliers anew, on a thread of its own. */
+/**
+ * The {@code scrimp doctor} checks for a load balancer. Each check runs on its own thread and gets fresh values from
+ * the suppliers.
+ */
 public record LoadBalancerChecks(
         Supplier<AdminStatus> status,
         Supplier<ClusterView> members,
@@ -70,7 +73,7 @@ public record LoadBalancerChecks(
                 Doctor.LIMIT);
     }
 
-    /** What is slow here. */
+    /** Reports applications that are slower than usual on this load balancer. */
     private List<Problem> requests() {
         List<Problem> findings = new ArrayList<>();
         for (String slow : history.slow()) {
@@ -100,7 +103,10 @@ public record LoadBalancerChecks(
         return DiskCheck.run(paths);
     }
 
-    /** Describes the members. A load balancer and the backends on its machine are not called a cluster. */
+    /**
+     * Returns a finding that states how many members the cluster has. A single load balancer whose backends all run on
+     * the same machine is reported as a single machine instead.
+     */
     static Problem machines(List<Member> members) {
         long balancers = members.stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
@@ -153,7 +159,8 @@ public record LoadBalancerChecks(
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .forEach(member -> own.add(member.address().getAddress()));
         try {
-            // The seeds have the public addresses if the load balancers find them out.
+            // Count the seed addresses as our own too, because the seed list may contain the load balancers' public
+            // addresses.
             for (Seed seed : seeds.provider().seeds()) {
                 InetSocketAddress address = new InetSocketAddress(seed.address(), seed.port());
                 if (!address.isUnresolved()) {
@@ -161,7 +168,7 @@ public record LoadBalancerChecks(
                 }
             }
         } catch (SeedException e) {
-            // The check of the seeds reports it.
+            // Continue without the seed addresses. SeedCheck reports this failure.
         }
         return DomainCheck.run(DomainCheck.domains(status.get().applications()), own, InetAddress::getAllByName);
     }

@@ -28,7 +28,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What {@code scrimp doctor} checks while the process does not run: whether it could start. */
+/**
+ * The {@code scrimp doctor} checks that determine whether a process could start. They are used when no process is
+ * running.
+ */
 public final class OfflineChecks {
     private static final int HTTP = 80;
     private static final int HTTPS = 443;
@@ -36,9 +39,9 @@ public final class OfflineChecks {
     private OfflineChecks() {}
 
     /**
-     * The checks for a configuration.
+     * Returns the checks for a configuration.
      *
-     * @param role the role that would be started here
+     * @param role the role that would be started on this machine
      */
     public static Doctor of(LoadedConfig loaded, Role role) {
         List<Check> steps = new ArrayList<>();
@@ -116,7 +119,7 @@ public final class OfflineChecks {
         }
     }
 
-    /** Why a port cannot be bound, and what to do; empty if it can. */
+    /** Tries to bind a port. Returns a problem with a suggested fix, or empty on success. */
     private static Optional<Problem> tryToBind(ListenPort port, String purpose) {
         try {
             if (port.udp()) {

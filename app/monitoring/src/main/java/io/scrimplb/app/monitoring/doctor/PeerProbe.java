@@ -28,25 +28,24 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 
 /**
- * Asks the other load balancers how they see this one: which of its ports they reach, what time it is there, and which
- * version they have. Answers them, too. Thread-safe; only {@link #probe} blocks.
+ * Asks the other load balancers to probe this load balancer's ports and to report their time and version. Also answers
+ * their requests. Thread-safe; only {@link #probe} blocks.
  *
- * <p>A load balancer connects only to the address that the asking one has in the cluster. So nobody can use it to look
- * for open ports elsewhere.
+ * <p>Probes always go to the requester's own cluster address, so a request cannot be abused to scan other hosts.
  */
 public final class PeerProbe implements Feature {
     /**
-     * How another load balancer sees this one.
+     * The probe result from one peer.
      *
-     * @param name name of the other one
-     * @param observation empty if it did not answer in time
+     * @param name the peer's name
+     * @param observation empty if the peer did not respond in time
      */
     record PeerResult(String name, Optional<Observation> observation) {}
 
     /**
-     * An answer.
+     * The information derived from a peer's response.
      *
-     * @param ahead how far the other clock is ahead of this one; negative if it is behind
+     * @param ahead how far the peer's clock is ahead of the local clock; negative if it is behind
      */
     record Observation(String version, Duration ahead, Map<Integer, Result> ports) {}
 
@@ -66,13 +65,16 @@ public final class PeerProbe implements Feature {
     /** The times are in milliseconds since the epoch. */
     private record Response(String version, long receivedAt, long sentAt, SortedMap<Integer, Result> ports) {}
 
-    /** For one connection. Enough for a lost packet, which is sent again after 1 s. */
+    /** The connect timeout, which allows for a retransmission after 1 s. */
     private static final Duration CONNECT = Duration.ofMillis(2_500);
-    /** For all answers. A blocked port takes all of {@link #CONNECT}, and the rest must do for a busy load balancer. */
+    /**
+     * How long to wait for all responses. A blocked port uses all of {@link #CONNECT}, and the rest allows for a busy
+     * peer.
+     */
     private static final Duration LIMIT = Duration.ofSeconds(6);
-    /** Ports in a question. More are not needed, and an answer must not take long. */
+    /** Maximum number of ports per request, which keeps responses fast. */
     private static final int MAX_PORTS = 100;
-    /** Questions that wait. Others are dropped. */
+    /** Maximum number of queued requests. Further requests are dropped. */
     private static final int MAX_QUEUED_REQUESTS = 8;
 
     private final String version;
@@ -87,8 +89,8 @@ public final class PeerProbe implements Feature {
     }
 
     /**
-     * @param version of this program
-     * @param limit for all responses
+     * @param version the version of this program
+     * @param limit how long to wait for all responses
      */
     PeerProbe(Peers peers, String version, Clock clock, Duration limit) {
         this.peers = peers;
@@ -98,7 +100,8 @@ public final class PeerProbe implements Feature {
 
         JsonBinding portsAsKeys =
                 JsonBinding.STANDARD.with(Integer.class, String.class, Object::toString, Integer::valueOf);
-        // A resent request would distort the comparison of the clocks.
+        // Never resend a request. Clock skew is computed from the time of the first send, so the delay before a resend
+        // would look like skew.
         this.question = new Question<>("doctor", Codec.of(Request.class), Codec.of(portsAsKeys, Response.class))
                 .withResendInterval(Duration.ZERO)
                 .withMaxInProgress(MAX_QUEUED_REQUESTS);
@@ -106,21 +109,22 @@ public final class PeerProbe implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-        // Not on the worker, because the time of arrival counts.
+        // Receive on the calling thread, so that the arrival time is recorded accurately.
         peers.answerLater(question, Runnable::run, (from, request) -> {
             long receivedAt = clock.millis();
             return worker.submit(() -> respond(from, request, receivedAt));
         });
     }
-    /** How questions and answers name a UDP port with HTTP/3. Other ports are TCP. */
+    /** Encodes an HTTP/3 UDP port as a negative number. Positive numbers are TCP ports. */
     static int quic(int port) {
         return -port;
     }
 
-    /** Asks all other load balancers at once. Blocks for 6 s at most. */
+    /** Asks all other load balancers in parallel to probe the given ports. Blocks for at most 6 s. */
     List<PeerResult> probe(Collection<Integer> ports) {
         Request request = new Request(List.copyOf(ports));
-        // The worker cannot run the timers, because it blocks while it probes the ports of another load balancer.
+        // Use a separate thread for the timeouts. The main worker may be blocked while it probes the ports of another
+        // load balancer.
         try (Worker timers = Worker.named("doctor-ask")) {
             List<CompletableFuture<PeerResult>> results = peers.view().map(PeerView::others).orElse(List.of()).stream()
                     .map(other -> ask(other, request, timers))
@@ -144,21 +148,25 @@ public final class PeerProbe implements Feature {
                         port -> port > 0,
                         Collectors.mapping(port -> new InetSocketAddress(host, Math.abs(port)), Collectors.toList())));
         List<InetSocketAddress> wanted = byTcp.getOrDefault(true, List.of());
-        // At the same time, because a firewall makes each of the two wait for its whole limit.
+        // Probe QUIC and TCP in parallel. If a firewall drops the packets, probing them in turn would take two full
+        // timeouts.
         var byQuic = Worker.callOnce("check-quic", () -> QuicProbe.ask(byTcp.getOrDefault(false, List.of()), CONNECT));
         SortedMap<Integer, Result> results = new TreeMap<>();
         Prober.probeAll(wanted, CONNECT).forEach((address, result) -> results.put(address.getPort(), result));
         try {
             byQuic.get().forEach((address, result) -> results.put(quic(address.getPort()), result));
         } catch (ExecutionException tooManyOpenFiles) {
-            // These ports have no result, which the other one reports as unknown.
+            // Leave these ports without a result, which the requester reports as unknown.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         return new Response(version, receivedAt, clock.millis(), results);
     }
 
-    /** The clock skew is computed as in NTP (RFC 5905, 8), so the time that the connections took does not matter. */
+    /**
+     * Handles a response. The clock skew is computed as in NTP (RFC 5905, 8), so the time spent probing does not affect
+     * it.
+     */
     private Observation observe(Response response, long sentAt) {
         long ahead = (response.receivedAt() - sentAt + response.sentAt() - clock.millis()) / 2;
         return new Observation(response.version(), Duration.ofMillis(ahead), response.ports());

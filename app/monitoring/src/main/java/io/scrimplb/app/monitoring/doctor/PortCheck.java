@@ -20,18 +20,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Checks whether the other load balancers reach the ports of this one. They also tell their time and version, so this
- * checks those, too.
+ * Checks whether the other load balancers can reach this load balancer's ports, and compares their clocks and versions.
  *
- * @param others how to ask them
- * @param version of this program
+ * @param others queries the other load balancers
+ * @param version the version of this program
  */
 record PortCheck(PeerProbe others, String version) {
 
-    /** Certificates, tokens and the history of changes bear such a difference. */
+    /** The clock skew that certificates, tokens and the change history can tolerate. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
 
-    /** @param clusterPort port at which the others reach this member */
+    /** @param clusterPort the port on which other members connect to this member */
     List<Problem> run(List<ListenerStatus> listeners, int clusterPort, Http3Check http3) {
         TreeSet<Integer> ports = new TreeSet<>();
         TreeSet<Integer> udp = new TreeSet<>();
@@ -109,7 +108,7 @@ record PortCheck(PeerProbe others, String version) {
                 + ports.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    /** Whether a listener is only for this machine. Its address has no host name, so nothing is looked up. */
+    /** Returns whether a listener is bound to loopback. The address is an IP literal, so no DNS lookup occurs. */
     private static boolean isLocal(String address) {
         try {
             return InetAddress.getByName(address.substring(0, address.lastIndexOf(':')))

@@ -17,9 +17,9 @@ final class PortOwner {
     private PortOwner() {}
 
     /**
-     * The program as {@code nginx (process 1234)}.
+     * Describes the program that listens on a port, such as {@code nginx (process 1234)}.
      *
-     * @return empty if none listens, or if this user may not see it
+     * @return empty if no program is listening or this user is not allowed to see it
      */
     static Optional<String> of(ListenPort port) {
         Set<String> sockets = SocketTable.listeners(port.number(), port.udp()).stream()
@@ -40,7 +40,7 @@ final class PortOwner {
         return Optional.empty();
     }
 
-    /** Whether a socket belongs to this process. */
+    /** Returns whether a socket belongs to this process. */
     static boolean isOwn(SocketTable.Entry socket) {
         return hasOne(PROC.resolve("self"), Set.of("socket:[" + socket.inode() + "]"));
     }
@@ -53,7 +53,7 @@ final class PortOwner {
                 }
             }
         } catch (IOException e) {
-            // It belongs to another user, or has ended.
+            // The process belongs to another user or has exited.
             return false;
         }
         return false;

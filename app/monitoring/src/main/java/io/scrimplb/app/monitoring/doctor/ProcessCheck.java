@@ -10,14 +10,14 @@ import java.lang.management.MemoryUsage;
 import java.util.Comparator;
 import java.util.List;
 
-/** Checks what the process may use: open files, connections and memory. Stateless. */
+/** Checks the process's limits on open files, connections and memory. Stateless. */
 final class ProcessCheck {
 
-    /** A client connection and the one to its endpoint. */
+    /** Each client needs one descriptor for its own connection and one for the endpoint connection. */
     private static final int FILES_PER_CONNECTION = 2;
-    /** Files of the program, its log and its cluster connections. */
+    /** Descriptors reserved for the program itself, its log and its cluster connections. */
     private static final int OWN_FILES = 500;
-    /** Share of a limit from which on it is nearly reached. */
+    /** The fraction of a limit above which the limit counts as nearly reached. */
     private static final double NEAR = 0.85;
 
     private ProcessCheck() {}

@@ -17,15 +17,15 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Tries whether UDP ports lead to a QUIC server. Such a server answers a packet of an unknown version with the versions that it knows
- * (RFC 9000, 6), so this needs no QUIC library and opens no connection. Stateless.
+ * Tests whether a QUIC server is reachable on UDP ports. A server answers a packet of an unknown version with a Version
+ * Negotiation packet (RFC 9000, 6), so no QUIC library or connection is needed. Stateless.
  */
 final class QuicProbe {
-    /** A server ignores a shorter first packet (RFC 9000, 14.1). */
+    /** The minimum size of a first packet; servers ignore anything shorter (RFC 9000, 14.1). */
     private static final int PACKET_BYTES = 1200;
 
     private static final byte LONG_HEADER = (byte) 0xC0;
-    /** Reserved for this purpose (RFC 9000, 15). */
+    /** A version number that is reserved for forcing version negotiation (RFC 9000, 15). */
     private static final int UNKNOWN_VERSION = 0x1A2A3A4A;
     /** Time after which a packet counts as lost and is sent again. */
     private static final long REPEAT_MILLIS = 500;
@@ -33,9 +33,10 @@ final class QuicProbe {
     private QuicProbe() {}
 
     /**
-     * Tries all addresses at once. Blocks for the time limit at most, and ends if the thread is interrupted.
+     * Probes all addresses in parallel. Blocks for at most {@code limit}, and returns early if the thread is
+     * interrupted.
      *
-     * @return a result for each address, in the order of the addresses
+     * @return a result for each address, in the given order
      */
     static Map<InetSocketAddress, Result> ask(Collection<InetSocketAddress> addresses, Duration limit)
             throws IOException {
@@ -72,7 +73,7 @@ final class QuicProbe {
         return results;
     }
 
-    /** Reads the answer if there is one, and otherwise asks again. */
+    /** Reads the response if it has arrived, and otherwise sends another probe. */
     private static Result step(DatagramChannel channel, InetSocketAddress address) {
         try {
             if (!channel.isConnected()) {
@@ -80,11 +81,12 @@ final class QuicProbe {
             }
             ByteBuffer packet = ByteBuffer.allocate(PACKET_BYTES);
             if (channel.read(packet) > 0) {
-                // Version Negotiation has a long header and the version 0.
+                // Check that the response is a QUIC Version Negotiation packet: its top bit is set (long header) and
+                // its version field is 0.
                 return packet.get(0) < 0 && packet.getInt(1) == 0 ? Result.LISTENING : Result.REFUSED;
             }
             packet.put(LONG_HEADER).putInt(UNKNOWN_VERSION);
-            // The connection ids of the destination and of the source.
+            // Write random destination and source connection IDs, each preceded by its length.
             packet.put((byte) Long.BYTES).putLong(ThreadLocalRandom.current().nextLong());
             packet.put((byte) Long.BYTES).putLong(ThreadLocalRandom.current().nextLong());
             channel.write(packet.clear());

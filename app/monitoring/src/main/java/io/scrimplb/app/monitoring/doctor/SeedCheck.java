@@ -22,20 +22,20 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Checks the seeds, through which new members find the cluster: whether the source can be read, whether this load
- * balancer publishes its address there, and whether a member answers at each seed.
+ * Checks the seeds through which new members find the cluster. It verifies that the seed source is readable, that this
+ * load balancer publishes its address there, and that each seed responds.
  *
- * @param publication how publishing goes; empty on a backend, and if the source cannot be written
- * @param pushPeriod how often load balancers publish
+ * @param publication the publishing status; empty on a backend or if the source is read-only
+ * @param pushPeriod how often load balancers publish their addresses
  */
 public record SeedCheck(
         SeedProvider provider, Supplier<Optional<SeedPublisher.Status>> publication, Duration pushPeriod, Clock clock) {
     static final String NAME = "seeds";
 
     private static final Duration CONNECT = Duration.ofMillis(1_500);
-    /** Missed periods before a seed counts as old. */
+    /** Number of missed publishing periods after which a seed is considered stale. */
     private static final int PERIODS = 3;
-    /** A seed says when it was written. Later than now means that the clocks differ. */
+    /** How far a seed's timestamp may be in the future before clock skew is reported. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
 
     List<Problem> run() {
@@ -76,7 +76,7 @@ public record SeedCheck(
         }
     }
 
-    /** A new member needs one that answers. */
+    /** Checks which seeds accept connections. A new member needs at least one reachable seed. */
     private static void answering(List<Seed> seeds, List<Problem> to) {
         Map<InetSocketAddress, Seed> bySocket = new LinkedHashMap<>();
         seeds.forEach(seed -> bySocket.put(new InetSocketAddress(seed.address(), seed.port()), seed));

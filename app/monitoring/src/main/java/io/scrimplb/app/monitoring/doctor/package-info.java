@@ -1,9 +1,11 @@
 /**
- * What {@code scrimp doctor} checks. {@link io.scrimplb.app.monitoring.doctor.LoadBalancerChecks} and {@link
- * io.scrimplb.app.monitoring.doctor.BackendChecks} run in the process, because only it knows its ports, certificates and members.
- * {@link io.scrimplb.app.monitoring.doctor.OfflineChecks} runs in the command if no process answers.
+ * The checks behind {@code scrimp doctor}. {@link io.scrimplb.app.monitoring.doctor.LoadBalancerChecks} and {@link
+ * io.scrimplb.app.monitoring.doctor.BackendChecks} run in the server process, because only it knows its ports,
+ * certificates and members. {@link io.scrimplb.app.monitoring.doctor.OfflineChecks} runs in the CLI if no process
+ * responds.
  *
- * <p>Each check returns findings and never throws. It takes a few seconds at most, whatever the network does.
+ * <p>A check that fails or times out is reported as a finding. The checks take a few seconds at most, regardless of
+ * network conditions.
  */
 @NullMarked
 package io.scrimplb.app.monitoring.doctor;

@@ -6,11 +6,11 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits the number of values of a label. The first values get series of their own and keep them as long as they exist.
- * All others share {@code other}. Not thread-safe.
+ * Limits the cardinality of a label. The first values seen get their own series for as long as they exist, and all
+ * further values are reported as {@code other}. Not thread-safe.
  */
 final class CardinalityLimit {
-    /** The label of everything beyond the limit. */
+    /** The label value used for everything beyond the limit. */
     static final String OTHER = "other";
 
     private final int limit;

@@ -18,7 +18,10 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** The meters of those parts of a load balancer that are not features. Sources are asked at each scrape, on any thread. */
+/**
+ * Registers the metrics of the load balancer components that are not features. Their sources are queried at each
+ * scrape, on an arbitrary thread.
+ */
 public final class LoadBalancerMetrics {
     private static final Descriptor CERTIFICATE_EXPIRY = new Descriptor(
             "scrimp_certificate_expiry_seconds", "Time until a certificate expires. Negative once it has expired.");
@@ -37,17 +40,20 @@ public final class LoadBalancerMetrics {
             "scrimp_stalled_connections_closed_total",
             "Connections closed because the connection memory budget was exhausted.");
 
-    /** Certificate files with series of their own. The others share one, which shows the first to expire. */
+    /**
+     * Maximum number of certificate files with their own series. The rest share one series, which shows the earliest
+     * expiry.
+     */
     static final int MAX_CERTIFICATES = 200;
 
     private LoadBalancerMetrics() {}
 
-    /** Adds the traffic of the proxy. {@code labels} says what people call the endpoint at an address. */
+    /** Registers the proxy's traffic metrics. {@code labels} maps an endpoint address to its display name. */
     public static void traffic(Metrics metrics, TrafficCounters source, UnaryOperator<String> labels) {
         metrics.bind(meters -> meters.getPrometheusRegistry().register(new TrafficCollector(source, labels)));
     }
 
-    /** Adds the memory budget of the connections. */
+    /** Registers the metrics of the connection memory budget. */
     public static void memory(Metrics metrics, MemoryBudget budget) {
         metrics.gauge(BUFFER_MEMORY, budget::takenBufferBytes);
         metrics.gauge(BUFFERS_WAITING, () -> budget.used(Area.BUFFERS));
@@ -55,7 +61,7 @@ public final class LoadBalancerMetrics {
         metrics.counter(STALLED_CLOSED, budget::evicted);
     }
 
-    /** Adds the applications that are closed for maintenance, so that alert rules can be silent about them. */
+    /** Registers a gauge for the applications in maintenance, so that alert rules can exclude them. */
     public static void maintenance(Metrics metrics, Supplier<? extends Collection<String>> closed) {
         metrics.gauges(MAINTENANCE, "app", () -> {
             Map<String, Integer> series = new HashMap<>();
@@ -66,7 +72,10 @@ public final class LoadBalancerMetrics {
         });
     }
 
-    /** Adds the time until certificates expire. Ordered ones share a series, because their host names come and go with applications. */
+    /**
+     * Registers a gauge for the time until each certificate expires. ACME certificates share one series, because their
+     * host names change as applications come and go.
+     */
     public static void certificates(Metrics metrics, Supplier<List<CertificateStatus>> source) {
         metrics.gauges(CERTIFICATE_EXPIRY, "certificate", () -> secondsLeft(source.get()));
     }

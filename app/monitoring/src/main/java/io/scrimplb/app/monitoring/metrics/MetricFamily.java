@@ -37,14 +37,14 @@ final class MetricFamily {
         add((double) value, labels);
     }
 
-    /** Adds observations, of which only the number and the sum are known, to a summary. */
+    /** Adds a count and a sum of observations to a summary. */
     void add(long count, long sumNanos, String... labels) {
         double[] cell = series.computeIfAbsent(List.of(labels), key -> new double[2]);
         cell[0] += count;
         cell[1] += sumNanos / NANOS_PER_SECOND;
     }
 
-    /** The values by labels; can be changed. For a summary: the number of observations and their sum. */
+    /** Returns the mutable values, keyed by labels. For a summary, each array holds the count and the sum. */
     Map<List<String>, double[]> series() {
         return series;
     }
@@ -54,7 +54,7 @@ final class MetricFamily {
     }
 
     MetricSnapshot counter() {
-        // The library adds the suffix itself.
+        // Strip the counter suffix from the name, because the Prometheus library appends it again.
 
         String base = name.endsWith(COUNTER_SUFFIX) ? name.substring(0, name.length() - COUNTER_SUFFIX.length()) : name;
         CounterSnapshot.Builder builder = CounterSnapshot.builder().name(base).help(help);

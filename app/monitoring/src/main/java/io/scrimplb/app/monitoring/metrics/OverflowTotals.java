@@ -5,9 +5,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps the counters with the label {@code other} from falling when something behind them is removed. Prometheus takes
- * a falling counter for a restart and adds its whole value again. So only growth between two scrapes is counted. If
- * something grows and another thing is removed in the same interval, that growth is lost. Not thread-safe.
+ * Keeps the counters labeled {@code other} from decreasing. Not thread-safe.
+ *
+ * <p>Such a counter sums all applications or endpoints that have no series of their own. Removing one of them lowers
+ * the sum, which Prometheus would mistake for a counter reset.
+ *
+ * <p>This class therefore adds up only the increases between scrapes. An increase that coincides with a removal may be
+ * lost.
  */
 final class OverflowTotals {
     private record Key(String metric, List<String> labels) {}
@@ -16,7 +20,10 @@ final class OverflowTotals {
 
     private final Map<Key, Total> totals = new HashMap<>();
 
-    /** Corrects the values of a metric before it is shown. */
+    /**
+     * Adjusts the metric's series labeled {@code other}, so that their values are never lower than in the previous
+     * scrape.
+     */
     void keepMonotonic(MetricFamily family) {
         family.series().forEach((labels, cell) -> {
             if (labels.contains(CardinalityLimit.OTHER)) {

@@ -19,18 +19,19 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * Turns the proxy's counters into series at each scrape, so a series exists exactly as long as the thing it counts. Thread-safe.
+ * Converts the proxy's counters to Prometheus series at each scrape. A series therefore disappears together with the
+ * object that it measures. Thread-safe.
  *
- * <p>These are the only series that are not Micrometer meters. A meter keeps almost 600 bytes of heap. For 1,000 applications with two endpoints
- * each, that is 5.8 MB against 0.3 MB here, and the whole heap may have only 64 MB.
+ * <p>Unlike all other metrics, these bypass Micrometer to save memory. For 1,000 applications with two endpoints each,
+ * Micrometer would need 5.8 MB instead of 0.3 MB, out of a heap that may be only 64 MB.
  */
 final class TrafficCollector implements MultiCollector {
-    /** Applications with series of their own; up to about 30 series each. */
+    /** Maximum number of applications with their own series. Each has up to about 30 series. */
     static final int MAX_APPLICATIONS = 500;
-    /** Endpoints with series of their own, over all applications; about 9 series each. */
+    /** Maximum number of endpoints with their own series, across all applications. Each has about 9 series. */
     static final int MAX_ENDPOINTS = 2_000;
 
-    /** State of an endpoint against which nothing speaks. */
+    /** The state label of an endpoint with no adverse conditions. */
     private static final String FIT = "fit";
 
     private static final StatusClass[] CLASSES = StatusClass.values();
@@ -54,7 +55,8 @@ final class TrafficCollector implements MultiCollector {
         Collection<EndpointCounters> endpoints = source.endpoints();
         Collection<ApplicationCounters> faults = source.applications();
         Set<String> names = new LinkedHashSet<>();
-        // First, so that requests without an application always have a series of their own.
+        // Only a limited number of names get their own series. Add NO_APPLICATION first, so that it is always among
+        // them.
         names.add(RequestCounters.NO_APPLICATION);
         faults.forEach(counters -> names.add(counters.application()));
         requests.forEach(counters -> names.add(counters.application()));
@@ -80,7 +82,7 @@ final class TrafficCollector implements MultiCollector {
         return application + ' ' + backend;
     }
 
-    /** The label {@code backend} of an endpoint. */
+    /** Returns the value of the {@code backend} label for an endpoint. */
     private String endpointLabel(String application, String backend) {
         String identity = identity(application, backend);
         boolean own = endpointLabels.label(identity).equals(identity);
@@ -100,7 +102,7 @@ final class TrafficCollector implements MultiCollector {
             String app = applications.label(counters.application());
             for (StatusClass codeClass : CLASSES) {
                 long count = counters.requests(codeClass);
-                // Empty classes are left out, except for the two that dashboards divide by.
+                // Omit empty status classes, except 2xx and 5xx, which dashboards use in ratios.
                 if (count > 0 || codeClass == StatusClass.SUCCESS || codeClass == StatusClass.SERVER_ERROR) {
                     requests.add(count, app, counters.listener(), codeClass.label());
                 }

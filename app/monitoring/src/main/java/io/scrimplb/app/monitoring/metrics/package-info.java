@@ -1,6 +1,6 @@
 /**
- * The metrics of traffic, memory, certificates and maintenance. They are Micrometer meters, except for the traffic:
- * see {@link TrafficCollector}. Other features register their metrics themselves.
+ * Metrics for traffic, memory, certificates and maintenance. The traffic metrics come from {@link TrafficCollector},
+ * and the rest are Micrometer meters. Other features register their own metrics.
  */
 @NullMarked
 package io.scrimplb.app.monitoring.metrics;

@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** How clients reach an application, and what keeps some of them out: the part of its row that comes from the configuration. Immutable. */
+/** Adds an application's URLs and access restrictions to its overview row, based on the configuration. Immutable. */
 final class ApplicationAccess {
     /** The kinds of protection, in the order in which they are listed. */
     private static final List<String> KINDS =
@@ -39,7 +39,7 @@ final class ApplicationAccess {
     private final Map<String, List<FilterSpec>> filters = new HashMap<>();
     private final SharedConfig shared;
 
-    /** @param names of the applications that will be described */
+    /** @param names the names of the applications that will be described */
     ApplicationAccess(List<ListenerStatus> listeners, ProxySpec spec, SharedConfig shared, Set<String> names) {
         this.listeners = listeners;
         this.shared = shared;
@@ -92,7 +92,7 @@ final class ApplicationAccess {
         texts.forEach(text -> row.withArray(field).add(text));
     }
 
-    /** Empty for a wildcard and for raw TCP. */
+    /** Returns the URL for a route, or empty for a wildcard or raw TCP route. */
     private Optional<String> url(Route route) {
         if (route.host().isEmpty() || route.host().startsWith("*")) {
             return Optional.empty();
@@ -102,7 +102,7 @@ final class ApplicationAccess {
                 || listeners.stream()
                         .anyMatch(listener -> listener.name().equals(name)
                                 && listener.protocol().equals("https"));
-        // This is a link for a browser, which reaches a host whose TLS is passed through by HTTPS too.
+        // Format a TLS passthrough route as an HTTPS URL too, because the link is meant for a browser.
         String path = route.path().equals("/") ? "" : route.path();
         return Optional.of(new Route(Route.Kind.HTTP, route.port(), route.host(), path).url(secure));
     }
@@ -136,7 +136,7 @@ final class ApplicationAccess {
                                 !condition.needsHttp() && condition.clients().isEmpty());
     }
 
-    /** Empty for a filter that keeps nobody out. */
+    /** Returns the kind of protection that a filter provides, or an empty string if it does not restrict access. */
     private static String kind(FilterSpec filter) {
         if (filter instanceof AuthSpec auth) {
             return auth.login().isEmpty() ? "password" : "login";

@@ -61,17 +61,20 @@ public record ApplicationEntry(
     }
 
     /**
-     * The state of an endpoint. If it is unfit for several reasons, this is the most important one.
+     * The state of an endpoint. If several adverse states apply, only the most important one is given.
      *
-     * @param state {@code fit} or the label of an {@link EndpointFact}
-     * @param since null if the endpoint is fit
-     * @param why a few words; null if the state needs no explanation
+     * @param state {@code fit} for a healthy endpoint in service, otherwise the label of an {@link EndpointFact}
+     * @param since when the state began; null if the state is {@code fit}
+     * @param why a brief explanation; null if the state needs none
      */
     public record Condition(
             String state, @Nullable Instant since, @Nullable String why) {
         public static final Condition FIT = new Condition("fit", null, null);
 
-        /** What a person did comes first, because it explains the rest. */
+        /**
+         * The states in order of importance. States set by an operator come first, because they explain the other
+         * states.
+         */
         private static final List<String> STATES = List.of(
                 "disabled",
                 "draining",
@@ -85,7 +88,10 @@ public record ApplicationEntry(
                 "sleeping",
                 FIT.state);
 
-        /** States that this version does not know come first, so that they are not hidden. */
+        /**
+         * Orders conditions from most to least important. Unrecognized states, which a newer load balancer may report,
+         * sort first so that they are not hidden.
+         */
         static final Comparator<Condition> WORST_FIRST =
                 Comparator.comparingInt(condition -> STATES.indexOf(condition.state));
 
@@ -105,17 +111,20 @@ public record ApplicationEntry(
             return state.equals(FIT.state);
         }
 
-        /** Whether the endpoint sleeps, or restarts during a deploy. */
+        /** Returns whether the endpoint is asleep or is restarting during a deploy. */
         public boolean isHeld() {
             return state.equals(EndpointFact.HELD.label()) || state.equals(EndpointFact.SLEEPING.label());
         }
 
-        /** Whether clients get responses from the endpoint, at once or after a wait. */
+        /** Returns whether clients get responses from the endpoint, either immediately or after a wait. */
         public boolean serves() {
             return isFit() || isHeld();
         }
 
-        /** Whether the endpoint is out of use for a reason other than its version. */
+        /**
+         * Returns whether the endpoint is not serving clients. An endpoint that is merely waiting for its version to be
+         * promoted does not count.
+         */
         public boolean isTroubled() {
             return !serves() && !state.equals(EndpointFact.WAITING.label());
         }
@@ -125,7 +134,10 @@ public record ApplicationEntry(
         }
     }
 
-    /** A version, as {@link RolloutPlan.Entry} describes it. Only a canary has {@code percent} and {@code progress}. */
+    /**
+     * A version of the application. For the meaning of the fields, see {@link RolloutPlan.Entry}. Only a canary has
+     * {@code percent} and {@code progress}.
+     */
     public record Version(
             String version,
             int endpoints,
@@ -156,7 +168,10 @@ public record ApplicationEntry(
                 .count();
     }
 
-    /** Returns a copy with at most {@code limit} endpoints and with their full count. Fit endpoints are the first to be left out. */
+    /**
+     * Returns a copy that lists at most {@code limit} endpoints and records the total number in {@code endpointCount}.
+     * Healthy endpoints are omitted first.
+     */
     ApplicationEntry withEndpointLimit(int limit) {
         List<Endpoint> shown = endpoints.size() <= limit
                 ? endpoints

@@ -25,7 +25,8 @@ final class ApplicationMerge {
     /**
      * Returns the merged applications, sorted by name.
      *
-     * @param responses lists of {@link ApplicationEntry}, by load balancer. They may take megabytes, so they are emptied to free their memory.
+     * @param responses each load balancer's list of {@link ApplicationEntry} objects. This method empties the lists to
+     *     free memory, because they may take megabytes
      */
     static Stream<ApplicationEntry> merge(Map<String, ArrayNode> responses) {
         Map<String, List<Reported<ApplicationEntry>>> byName = new TreeMap<>();
@@ -68,7 +69,8 @@ final class ApplicationMerge {
     private static List<Endpoint> mergeEndpoints(List<Reported<ApplicationEntry>> reports) {
         Map<String, List<Reported<Endpoint>>> byIdentity = new LinkedHashMap<>();
         for (Reported<ApplicationEntry> report : reports) {
-            // Endpoints that one load balancer lists separately stay separate, even if they look the same.
+            // Append an occurrence count to each grouping key. If one load balancer reports two endpoints with the same
+            // identity, they are distinct and must not be merged.
             Map<String, Integer> occurrences = new HashMap<>();
             for (Endpoint endpoint : report.entry.endpoints()) {
                 String identity = identity(endpoint);
@@ -81,7 +83,10 @@ final class ApplicationMerge {
         return byIdentity.values().stream().map(ApplicationMerge::mergeEndpoint).toList();
     }
 
-    /** Load balancers may reach the same port of a machine at different addresses: at loopback, directly, or through a tunnel. */
+    /**
+     * Returns a key that identifies an endpoint on all load balancers. The full address is not suitable, because each
+     * load balancer may reach the same port differently: on loopback, directly or through a tunnel.
+     */
     private static String identity(Endpoint endpoint) {
         String address = endpoint.address();
         String place = endpoint.machine().isEmpty() ? address : address.substring(address.lastIndexOf(':') + 1);

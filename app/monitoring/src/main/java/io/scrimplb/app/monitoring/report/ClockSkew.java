@@ -9,35 +9,35 @@ import java.time.format.DateTimeParseException;
 import java.util.List;
 
 /**
- * The difference between the clock of this load balancer and that of one that asks it something. The times in a question are
- * translated to the own clock, and those in the answer to the clock of the other one. So events and series of all load balancers
- * fit together.
+ * The clock difference between this load balancer and a peer that queries it. Times in a request are converted to the
+ * local clock, and times in the response to the peer's clock, so that the events and series of all load balancers line
+ * up.
  *
- * @param aheadSeconds how far the own clock is ahead; negative if it is late
+ * @param aheadSeconds how far the local clock is ahead; negative if it is behind
  */
 record ClockSkew(long aheadSeconds) {
     static final ClockSkew NONE = new ClockSkew(0);
 
-    /** Smaller differences do no harm. A question may also be on its way for a moment. */
+    /** Smaller differences are ignored, because they are harmless and may just be network delay. */
     private static final Duration TOLERANCE = Duration.ofSeconds(5);
 
-    /** Fields with times that a load balancer has read from its clock. */
+    /** The JSON fields that hold timestamps from a load balancer's clock. */
     private static final List<String> TIMES =
             List.of("time", "since", "forgotten-at", "published", "changed", "last-request");
 
-    /** Characters of a time up to its seconds. */
+    /** Length of an ISO timestamp up to and including the seconds. */
     private static final int SECONDS_END = "2026-01-01T00:00:00".length();
 
     /**
-     * The difference after a new comparison. It stays the same unless it has clearly changed, because an event must not get
-     * another time with each answer.
+     * Returns the skew after a new measurement. Small changes are ignored, so that an event keeps the same timestamp in
+     * every response.
      *
-     * @param own time in milliseconds since the epoch
-     * @param other the same moment on the other clock
+     * @param own the local time in milliseconds since the epoch
+     * @param other the same moment on the peer's clock
      */
     ClockSkew next(long own, long other) {
         Duration ahead = Duration.ofMillis(own - other);
-        // Not the same limit as for the begin, for a difference near the limit.
+        // Use a lower threshold for clearing the skew, so that a value near the tolerance does not flap.
         if (ahead.abs().compareTo(aheadSeconds == 0 ? TOLERANCE : TOLERANCE.dividedBy(2)) < 0) {
             return NONE;
         }
@@ -46,7 +46,7 @@ record ClockSkew(long aheadSeconds) {
                 : new ClockSkew(Math.round(ahead.toMillis() / 1e3));
     }
 
-    /** The argument of a question, with its time on the own clock. */
+    /** Returns a request's argument with its time converted to the local clock. */
     String translateRequest(FleetPart part, String argument) {
         return part == FleetPart.EVENTS && aheadSeconds != 0
                 ? EventQuery.parse(argument)
@@ -55,7 +55,7 @@ record ClockSkew(long aheadSeconds) {
                 : argument;
     }
 
-    /** Changes the times in an answer to those of the clock of the one who asks. */
+    /** Converts the times in a response to the requester's clock, in place. */
     void translateResponse(FleetPart part, String argument, ArrayNode entries) {
         if (aheadSeconds == 0) {
             return;
@@ -85,7 +85,7 @@ record ClockSkew(long aheadSeconds) {
         }
     }
 
-    /** Keeps the fraction as it is written, because times are sorted as texts. */
+    /** Shifts a timestamp. The fractional digits are preserved, because timestamps are sorted as strings. */
     private String translate(String time) {
         try {
             String seconds = Instant.parse(time.substring(0, SECONDS_END) + "Z")
@@ -93,7 +93,7 @@ record ClockSkew(long aheadSeconds) {
                     .toString();
             return seconds.substring(0, SECONDS_END) + time.substring(SECONDS_END);
         } catch (DateTimeParseException | IndexOutOfBoundsException e) {
-            // Not a time.
+            // The value is not a timestamp.
             return time;
         }
     }

@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the clock of another load balancer with the own one, at each of its questions. A question that was on its way for seconds, because
- * one of both was busy, looks like a wrong clock. So a difference is only worth a log line when it lasts. Thread-safe.
+ * Measures a peer's clock skew on each of its requests. A delayed request looks like clock skew, so a difference is
+ * logged only if it persists. Thread-safe.
  */
 final class ClockSkewTracker {
     private static final Logger LOG = LoggerFactory.getLogger(ClockSkewTracker.class);
@@ -18,11 +18,11 @@ final class ClockSkewTracker {
     private long sinceNanos;
 
     /**
-     * The difference after a new comparison.
+     * Records a measurement and returns the current skew.
      *
-     * @param own time in milliseconds since the epoch
-     * @param other the same moment on the other clock
-     * @param nanos as {@link System#nanoTime()}
+     * @param own the local time in milliseconds since the epoch
+     * @param other the same moment on the peer's clock
+     * @param nanos the current {@link System#nanoTime()}
      */
     synchronized ClockSkew compare(long own, long other, long nanos) {
         ClockSkew now = difference.next(own, other);
@@ -33,7 +33,7 @@ final class ClockSkewTracker {
         return now;
     }
 
-    /** A difference that lasts and was not returned before. */
+    /** Returns the skew if it has persisted long enough and has not been returned before. */
     synchronized Optional<ClockSkew> changeToLog(long nanos) {
         if (difference.equals(logged) || nanos - sinceNanos < LASTS_NANOS) {
             return Optional.empty();
@@ -42,7 +42,11 @@ final class ClockSkewTracker {
         return Optional.of(logged);
     }
 
-    /** Like {@link #compare}, but also logs a lasting change of the difference to the named load balancer. */
+    /**
+     * Like {@link #compare}, but also logs a change in the clock skew once that change has persisted.
+     *
+     * @param name the other load balancer's name, for the log message
+     */
     ClockSkew compareAndLog(String name, long own, long other) {
         long nanos = System.nanoTime();
         ClockSkew skew = compare(own, other, nanos);

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes changes of the shared configuration to the {@link EventLog}, with who made them. Thread-safe. */
+/** Records changes to the shared configuration and their authors in the {@link EventLog}. Thread-safe. */
 public final class ConfigurationChanges implements Consumer<Configuration> {
     private final EventLog events;
     private final Set<String> known = new HashSet<>();
@@ -23,7 +23,7 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
         this.events = events;
     }
 
-    /** Takes the current configuration. The first one is not news. */
+    /** Logs an event for each changed document. The first configuration produces no events. */
     @Override
     public synchronized void accept(Configuration now) {
         Difference<Document> changed = now.since(before == null ? Configuration.EMPTY : before);
@@ -43,7 +43,7 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
         before = now;
     }
 
-    /** Whether nothing has changed the document since this revision, so that it can be undone. */
+    /** Returns whether a revision is still the latest revision of its document, so that it can be undone. */
     public synchronized boolean isCurrent(String revision) {
         return known.contains(revision);
     }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /** Converts between records and the JSON lists that load balancers exchange and that the API returns. Stateless. */
 final class Entries {
-    /** The field of a merged entry that names the load balancers that reported it. */
+    /** The JSON field that lists which load balancers reported a merged entry. */
     static final String SEEN_BY = "load-balancers";
 
     private static final Logger LOG = LoggerFactory.getLogger(Entries.class);
@@ -27,7 +27,10 @@ final class Entries {
         return entries;
     }
 
-    /** Skips entries that cannot be read, which a load balancer of another version may send. */
+    /**
+     * Converts JSON entries to records. Unreadable entries are skipped, because they may come from a load balancer that
+     * runs a different version.
+     */
     static <T> List<T> read(Iterable<JsonNode> entries, Class<T> type) {
         List<T> records = new ArrayList<>();
         for (JsonNode entry : entries) {

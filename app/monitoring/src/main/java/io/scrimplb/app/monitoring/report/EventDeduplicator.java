@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The events that a client knows already. An event can get an earlier time afterwards: when another load balancer, whose clock is late, has
- * seen it, too. Not thread-safe.
+ * Tracks the events that have already been sent to a client. The same event may reappear with an earlier timestamp.
+ * This happens when a second load balancer reports it and has a clock that is behind. Not thread-safe.
  */
 final class EventDeduplicator {
     private final Map<String, TreeSet<Instant>> times = new HashMap<>();
@@ -47,7 +47,7 @@ final class EventDeduplicator {
         return fresh;
     }
 
-    /** Forgets what happened before a moment. */
+    /** Forgets the events older than {@code before}. */
     void forget(Instant before) {
         times.values().forEach(sent -> sent.headSet(before).clear());
         times.values().removeIf(Set::isEmpty);

@@ -11,22 +11,28 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends clients the events of all load balancers as they happen, as server-sent events. While there are clients, one thread looks for
- * new events every second. Thread-safe.
+ * Streams the events of all load balancers to clients as server-sent events. While there are subscribers, one thread
+ * polls for new events every second. Thread-safe.
  */
 public final class EventFeed implements Feature {
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** Events of a load balancer that did not answer for a while, or whose clock is late, arrive within this time. */
+    /**
+     * How far back each poll looks, to catch events from a load balancer that was unresponsive or whose clock is
+     * behind.
+     */
     private static final Duration LATE = Duration.ofMinutes(1);
 
-    /** Without events, a comment tells clients and the proxies between that the connection works. */
+    /**
+     * Interval for sending a keep-alive comment when there are no events, so that clients and proxies know that the
+     * connection works.
+     */
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(15);
 
     private static final String COMMENT = ":\n\n";
 
-    /** One client, used only by the thread. */
+    /** The state of one client, accessed only on the polling thread. */
     private static final class Subscriber {
         private final Predicate<String> client;
         private final Instant since;
@@ -51,10 +57,10 @@ public final class EventFeed implements Feature {
     }
 
     /**
-     * Adds a client. Never blocks.
+     * Adds a subscriber. Never blocks.
      *
-     * @param client gets texts until it returns false
-     * @param since the client knows all events until then
+     * @param client receives the stream's text, and returns false to unsubscribe
+     * @param since only events after this time are sent
      */
     public synchronized void subscribe(Predicate<String> client, Instant since) {
         if (closed) {
@@ -64,13 +70,14 @@ public final class EventFeed implements Feature {
         if (worker == null) {
             Worker created = Worker.named("event-feed");
             created.every(INTERVAL, () -> poll(subscriber -> true));
-            // Only now: if the system refuses another thread, the next client tries again.
+            // Set the field only after scheduling has succeeded. If the thread cannot be started, the field stays null
+            // and the next subscribe() tries again.
             worker = created;
         }
         worker.execute(() -> poll(subscriber -> subscriber.fresh));
     }
 
-    /** The current clients. If there are none, the worker ends. */
+    /** Returns the current subscribers, and stops the worker if there are none. */
     private synchronized List<Subscriber> present() {
         if (subscribers.isEmpty() && worker != null) {
             worker.close();

@@ -22,22 +22,28 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The last events that this load balancer has seen. Thread-safe; never blocks for long. */
+/** The most recent events that this load balancer has seen. Thread-safe; never blocks for long. */
 public final class EventLog {
     /**
-     * Of the group with the most events, the oldest one makes room for a new one. So an application that changes its version
-     * all the time does not remove what operators did. With messages of the usual length, all take about 300 kB.
+     * Maximum number of events. A full log typically takes about 300 kB.
+     *
+     * <p>When the log is full, it evicts the oldest event of the most frequent kind, so that a noisy application cannot
+     * push out the record of operator actions. For this purpose, all events of tenants count as one kind.
      */
     static final int CAPACITY = 1_000;
 
-    /** If the last event is further in the future, the clock was set back. */
+    /** If the newest event is further in the future than this, the clock is assumed to have been set back. */
     private static final Duration JUMP = Duration.ofMinutes(1);
 
-    /** A clock that shows an earlier time has not been set yet. */
+    /** A clock that shows a time before this date is assumed not to have been set yet. */
     private static final Instant PLAUSIBLE = Instant.parse("2025-01-01T00:00:00Z");
 
     private record Entry(Instant time, ClusterEvent event) {
-        /** Each kind is a group, and all that tenants cause is one. Only the names of their applications have an {@code @}. */
+        /**
+         * Returns this event's group. When the log is full, events are evicted from the largest group. The group is
+         * normally the event kind, but all events caused by tenants share one group. A tenant's application is
+         * recognized by the {@code @} in its name.
+         */
         String group() {
             return event.byTenant()
                             || (event.revision().isEmpty() && event.object().contains("@"))
@@ -49,7 +55,10 @@ public final class EventLog {
     private final Clock clock;
     private final Deque<Entry> entries = new ArrayDeque<>();
 
-    /** Number of events by their group. */
+    /**
+     * Number of stored events per {@code Entry.group()}. When the log is full, an event of the largest group is
+     * evicted.
+     */
     private final Map<String, Integer> groups = new HashMap<>();
 
     private long added;
@@ -58,7 +67,7 @@ public final class EventLog {
         this.clock = clock;
     }
 
-    /** Adds an event that happened now. No two events have the same time, so that a client can continue after one. */
+    /** Adds an event with the current time. Timestamps are made unique, so that a client can resume after any event. */
     public synchronized void add(ClusterEvent event) {
         append(now(), event);
         added++;
@@ -79,7 +88,10 @@ public final class EventLog {
         groups.merge(entry.group(), 1, Integer::sum);
     }
 
-    /** The time. Events that are in the future, because the clock was ahead, get this time, or they would stay the newest ones. */
+    /**
+     * Returns the current time, and repairs the log if the clock was set back. Events dated in the future are given the
+     * current time, so that they do not sort after newly added events.
+     */
     private Instant now() {
         Instant now = clock.instant().truncatedTo(ChronoUnit.MICROS);
         if (!entries.isEmpty() && entries.getLast().time.isAfter(now.plus(JUMP)) && now.isAfter(PLAUSIBLE)) {
@@ -107,17 +119,17 @@ public final class EventLog {
         groups.merge(frequent, -1, Integer::sum);
     }
 
-    /** A number that grows with each change. */
+    /** Returns a counter that increases with each change to the log. */
     synchronized long added() {
         return added;
     }
 
-    /** The time of the newest event. */
+    /** Returns the time of the newest event. */
     synchronized Optional<Instant> changed() {
         return Optional.ofNullable(entries.peekLast()).map(Entry::time);
     }
 
-    /** When members left the cluster last, by the names of their machines. */
+    /** Returns when each machine last left the cluster, keyed by machine name. */
     synchronized Map<String, Instant> departures() {
         Map<String, Instant> left = new HashMap<>();
         for (Entry entry : entries) {
@@ -129,9 +141,9 @@ public final class EventLog {
     }
 
     /**
-     * Some events, the newest last.
+     * Returns the events that match a query, oldest first.
      *
-     * @param query as {@link EventQuery#parse} takes it
+     * @param query a query in the format of {@link EventQuery#parse}
      */
     synchronized ArrayNode since(String query) {
         EventQuery wanted = EventQuery.parse(query);
@@ -164,7 +176,7 @@ public final class EventLog {
         }
     }
 
-    /** Puts what {@link #write} wrote before the events that it has. */
+    /** Reads the events saved by {@link #write} and inserts them before the current events. */
     synchronized void read(HistoryFile.Input in) throws IOException {
         List<Entry> all = new ArrayList<>();
         while (in.hasEntry()) {
@@ -182,7 +194,10 @@ public final class EventLog {
         all.forEach(entry -> append(entry.time, entry.event));
     }
 
-    /** Reads a saved target. Earlier versions saved only its object, from which the other fields are then recovered. */
+    /**
+     * Parses an event target from the history file. Earlier versions saved only a description such as {@code
+     * application blog}, from which the other fields are then derived.
+     */
     static ClusterEvent.Target readTarget(String saved) {
         if (saved.startsWith("{")) {
             return JsonBinding.STANDARD.fromText(saved, ClusterEvent.Target.class);

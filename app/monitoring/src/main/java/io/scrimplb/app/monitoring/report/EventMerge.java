@@ -13,21 +13,34 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Merges the events of several load balancers. What several have seen at about the same time is one event. Stateless. */
+/**
+ * Merges the events of several load balancers. Identical events reported at about the same time are combined.
+ * Stateless.
+ */
 final class EventMerge {
-    /** Load balancers notice the same thing at different times, and their clocks may differ. */
+    /**
+     * Identical events within this interval are combined, because load balancers notice a change at different times and
+     * their clocks may differ.
+     */
     static final Duration SAME = Duration.ofSeconds(15);
 
     private record Seen(String loadBalancer, Instant time, ObjectNode event) {}
 
     private EventMerge() {}
 
-    /** The question that finds out which events after a moment are new: it also asks for some before. */
+    /**
+     * Returns the query with a slightly earlier start time, so that duplicates can be detected. Two load balancers may
+     * record the same event just before and just after the requested start. Without the first record, the second would
+     * look like a new event.
+     */
     static String from(String query) {
         return EventQuery.parse(query).shifted(SAME.negated()).text();
     }
 
-    /** The events that a query asks for, the newest last, each with the names of those who have seen it. */
+    /**
+     * Returns the merged events that match a query, oldest first, each with the names of the load balancers that saw
+     * it.
+     */
     static List<ObjectNode> merge(Map<String, ArrayNode> byName, String query) {
         List<Seen> all = new ArrayList<>();
         byName.forEach((name, events) -> {
@@ -58,7 +71,9 @@ final class EventMerge {
         return merged.subList(Math.max(0, merged.size() - wanted.limit()), merged.size());
     }
 
-    /** Empty if a load balancer of another version writes it in another way. */
+    /**
+     * Returns an event's time, or empty if it cannot be parsed, as may happen with a peer that runs another version.
+     */
     static Optional<Instant> time(JsonNode event) {
         try {
             return Optional.of(Instant.parse(event.path("time").asText()));
@@ -73,7 +88,7 @@ final class EventMerge {
         return names;
     }
 
-    /** Equal for events that say the same. */
+    /** Returns a key that is equal for duplicate events. */
     static String text(JsonNode event) {
         String kind = event.path("kind").asText();
         String what = kind

@@ -6,20 +6,20 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Which events somebody wants.
+ * A query for events.
  *
- * @param since only later ones
- * @param limit only the newest ones; positive
- * @param object only those about this, such as {@code application blog}; empty for all
+ * @param since only events after this time match
+ * @param limit the maximum number of events, of which the newest are returned; must be positive
+ * @param object the object that events must concern, such as {@code application blog}; empty for any object
  */
 public record EventQuery(Instant since, int limit, String object) {
 
-    /** As the argument of {@link FleetPart#EVENTS}. */
+    /** Encodes this query as the argument of {@link FleetPart#EVENTS}. */
     public String text() {
         return since + " " + limit + " " + object;
     }
 
-    /** Reads {@link #text}, only a time, or an empty text for all events. */
+    /** Parses the output of {@link #text}. Also accepts a bare timestamp, or an empty string for all events. */
     static EventQuery parse(String text) {
         String[] words = text.split(" ", 3);
         Instant since = text.isEmpty() ? Instant.EPOCH.minusSeconds(1) : Instant.parse(words[0]);
@@ -32,7 +32,10 @@ public record EventQuery(Instant since, int limit, String object) {
         return new EventQuery(since.plus(by), limit, object);
     }
 
-    /** The changes of an application's document are about the application, too. */
+    /**
+     * Returns whether an event's object matches this query. A query for an application also matches its configuration
+     * document.
+     */
     boolean isAbout(ClusterEvent.Target target) {
         return object.isEmpty()
                 || object.equals(target.object())

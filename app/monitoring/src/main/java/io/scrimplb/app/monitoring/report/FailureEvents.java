@@ -16,30 +16,39 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Writes to the {@link EventLog} when an application begins to fail requests, and when that ends. It looks at each sample of the
- * {@link TrafficHistory}. The limit for the end is lower than that for the beginning, so that an application near the limit does not fill
- * the log. Not thread-safe.
+ * Adds an event to the {@link EventLog} when an application's requests start failing and when it recovers, based on
+ * each {@link TrafficHistory} sample. The recovery threshold is lower than the failure threshold, so that a borderline
+ * application does not flood the log. Not thread-safe.
  */
 public final class FailureEvents {
     static final String FAILING = "requests-failing";
     static final String RECOVERED = "requests-recovered";
 
-    /** These contain figures that differ between load balancers, although they tell the same. */
+    /**
+     * The kinds of events whose messages contain measured figures. Each load balancer reports different figures for the
+     * same event.
+     */
     static final Set<String> KINDS = Set.of(FAILING, RECOVERED);
 
-    /** Rates cover up to 9 seconds, so errors of one moment are in three samples at most. */
+    /**
+     * Number of consecutive samples with a high error rate before an application is reported as failing. Samples
+     * overlap, so a single burst of errors can appear in up to three of them. Requiring four ignores such a burst.
+     */
     static final int SAMPLES_TO_BEGIN = 4;
 
-    /** It ends at this part of both limits, */
+    /** The recovery thresholds as a fraction of the failure thresholds. */
     private static final double CALM = 1 / 3.0;
-    /** and after this number of samples: half a minute. */
+    /** Number of consecutive good samples, about half a minute, before recovery is reported. */
     static final int SAMPLES_TO_END = 8;
 
-    /** Older requests say nothing about the reason. */
+    /** Only requests within this time are used to determine the cause of failures. */
     private static final Duration RECENT = Duration.ofMinutes(1);
 
     private static final class Condition {
-        /** Samples in succession that speak against the present state. */
+        /**
+         * Number of consecutive samples that suggest a change of state: bad samples while the application counts as
+         * healthy, or good samples while it counts as failing.
+         */
         private int samples;
 
         private Instant failingSince = Instant.MAX;
@@ -53,15 +62,15 @@ public final class FailureEvents {
     private final RequestSampler sampler;
     private final Map<String, Condition> conditions = new HashMap<>();
 
-    /** @param sampler tells with which status requests fail */
+    /** @param sampler provides the status codes of failed requests */
     public FailureEvents(EventLog events, RequestSampler sampler) {
         this.events = events;
         this.sampler = sampler;
     }
 
-    /** @param figures of all applications in the sample */
+    /** @param figures the statistics of all applications in the sample */
     void evaluate(TrafficSample sample, Map<String, TrafficStats> figures, Instant now) {
-        // What is gone has an event of its own.
+        // Forget removed applications. Their removal is reported by a separate event.
         conditions.keySet().retainAll(figures.keySet());
         figures.forEach((name, of) -> {
             Rates rates = Rates.of(of).unwanted(of.errorsPerSecond() == 0 ? Map.of() : sample.errors(name));
@@ -108,7 +117,10 @@ public final class FailureEvents {
         return time.toMinutes() < 2 ? time.toSeconds() + " s" : time.toMinutes() + " min";
     }
 
-    /** The most frequent status of the last failures, with the cause if the load balancer itself answered. */
+    /**
+     * Describes the most frequent status among recent failures, including the cause if the load balancer generated the
+     * response.
+     */
     private String reason(String application, TrafficSample sample, Instant now) {
         Map<String, Long> responses = sampler.latest(application).stream()
                 .filter(request -> !request.slow() && request.time().isAfter(now.minus(RECENT)))
@@ -117,7 +129,8 @@ public final class FailureEvents {
         return responses.entrySet().stream()
                 .max(Map.Entry.<String, Long>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
                 .map(Map.Entry::getKey)
-                // Connections without requests have no status.
+                // If no failed request was sampled recently, name the most frequent error cause instead of a status
+                // code. For example, a raw TCP connection carries no requests.
                 .or(() -> sample.errors(application).entrySet().stream()
                         .filter(cause -> !cause.getKey().isByClient())
                         .max(Map.Entry.comparingByValue())

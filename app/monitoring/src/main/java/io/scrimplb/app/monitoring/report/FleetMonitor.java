@@ -14,17 +14,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Samples the traffic for the {@link TrafficHistory}, and polls the status to write its changes to the {@link EventLog}. So no
- * other feature has to report its changes, and one that begins and ends between two polls is no event. The status also tells which applications are
- * available. Its thread also runs the checks of all features.
+ * Monitors the load balancer in the background. It samples traffic for the {@link TrafficHistory}, tracks availability
+ * and runs the periodic checks of all features.
+ *
+ * <p>It also polls the status and records each difference from the previous poll in the {@link EventLog}, so features
+ * need not report their own changes. A change that is reverted between two polls goes unnoticed.
  */
 public final class FleetMonitor implements Feature {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** With thousands of applications a poll takes longer, and the next one comes later. So they never take more than 1 % of a core. */
+    /**
+     * The pause between status polls grows to this multiple of the time that one poll takes. Polling therefore uses
+     * only 1 % of a core, even with thousands of applications.
+     */
     private static final int PAUSE_FACTOR = 100;
 
-    /** Between two polls while no client sends anything and no route changes. Also the most after a poll that was held up. */
+    /** The maximum polling interval, which is also used while there are no requests or route changes. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(20);
 
     private final Supplier<AdminStatus> status;
@@ -36,7 +41,10 @@ public final class FleetMonitor implements Feature {
     private final Supplier<Set<String>> closed;
     private final Worker worker;
 
-    /** Whether clients are accepted. The time after that is not available. */
+    /**
+     * Whether this load balancer still accepts clients. Once it stops, no further uptime is recorded for its
+     * applications.
+     */
     private boolean serving = true;
 
     private boolean sampling = true;
@@ -51,9 +59,9 @@ public final class FleetMonitor implements Feature {
     private boolean changing;
 
     /**
-     * @param activity a number that changes with each request and each change of the routes
-     * @param settled whether the cluster is known. What appears before is no event
-     * @param closed names of the applications in maintenance
+     * @param activity a number that changes with each request and each route change
+     * @param settled whether the initial cluster state is known. Nothing that appears before then is logged as an event
+     * @param closed the names of the applications in maintenance
      */
     public FleetMonitor(
             Supplier<AdminStatus> status,
@@ -131,7 +139,8 @@ public final class FleetMonitor implements Feature {
         last = now;
         pollNanos = System.nanoTime() - start;
         if (first) {
-            // The outage since the last run ends now.
+            // Record availability right after the first poll. After a restart, applications count as down until this is
+            // done.
             observe();
         }
     }
@@ -154,7 +163,7 @@ public final class FleetMonitor implements Feature {
         saved.close();
     }
 
-    /** Waits for a sample that has begun. */
+    /** Stops sampling, after waiting for any sample in progress. */
     private synchronized void stop() {
         leave();
         sampling = false;

@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.report;
 
 import java.util.Locale;
 
-/** What can be asked of a load balancer. */
+/** The parts of a load balancer's state that can be queried. */
 public enum FleetPart {
     APPLICATIONS,
     LOAD_BALANCERS,
@@ -12,24 +12,27 @@ public enum FleetPart {
     CERTIFICATES,
     SEEDS,
     PROBLEMS,
-    /** The argument is an {@link EventQuery}, a time, or empty. */
+    /** Recent events. The argument is an {@link EventQuery}, a timestamp or empty. */
     EVENTS,
-    /** Those that failed or were slow. */
+    /** Recent requests that failed or were slow. */
     REQUESTS,
-    /** The last requests with their clients. The argument is a {@code LogQuery}. */
+    /** Recent requests with their client addresses. The argument is a {@code LogQuery}. */
     LOG,
-    /** The argument is a {@link HistoryQuery}. */
+    /** The traffic history. The argument is a {@link HistoryQuery}. */
     HISTORY,
-    /** All traffic, and then some applications with their usage. The argument is an {@link OverviewQuery}. */
+    /**
+     * The total traffic, followed by the selected applications and their usage. The argument is an {@link
+     * OverviewQuery}.
+     */
     OVERVIEW,
-    /** The days of the application that the argument names, or of all traffic. */
+    /** The daily usage of the application named by the argument, or of all traffic if it is empty. */
     USAGE,
-    /** The host of each load balancer, and what it has in flight to each member. */
+    /** Each load balancer's host load and its number of requests in flight to each member. */
     MACHINES;
 
     private final String label = name().toLowerCase(Locale.ROOT).replace('_', '-');
 
-    /** Its name between load balancers, and that of the list in answers. */
+    /** Returns the name used in peer messages and as the field name of the list in responses. */
     public String label() {
         return label;
     }

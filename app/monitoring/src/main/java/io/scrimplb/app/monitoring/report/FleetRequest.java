@@ -13,19 +13,20 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /**
- * Requests a part of its state from another load balancer. The answer is a JSON array, compressed with gzip.
+ * Asks another load balancer for one part of its state. The response is a gzip-compressed JSON array.
  *
- * @param argument such as the name of an application; may be empty
- * @param sentMillis since the epoch, by the sender's clock
+ * @param argument a part-specific argument, such as an application name; may be empty
+ * @param sentMillis when the request was sent, in milliseconds since the epoch on the sender's clock
  */
 record FleetRequest(FleetPart part, String argument, long sentMillis) {
-    /** Maximum size of a compressed answer. The messages that are queued for one member may take 2 MiB. */
+    /**
+     * Maximum size of a compressed response. It must fit in the send queue for one member, which is limited to 2 MiB.
+     */
     private static final int MAX_CHARS = 1_200_000;
 
-    /** Heap that an answer may take when it is parsed. */
+    /** Maximum heap usage of a parsed response. */
     private static final long MAX_TREE_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     /** Maximum size of a decompressed answer, which protects against decompression bombs. */

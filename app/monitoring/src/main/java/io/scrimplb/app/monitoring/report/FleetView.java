@@ -34,25 +34,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /**
- * The state of the whole cluster, merged from the answers of all load balancers. An answer takes less than a second. It says who did not
- * answer, and is shared by everybody who asks for the same within half a second. Thread-safe.
+ * Provides the state of the whole cluster by merging the responses of all load balancers. A query takes less than a
+ * second, and its result lists any load balancers that did not respond. Results are cached for half a second.
+ * Thread-safe.
  */
 public final class FleetView implements Feature {
     /** How long to wait for the other load balancers. A page that shows all of them should load within a second. */
     static final Duration LIMIT = Duration.ofMillis(800);
 
     private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    /** Questions whose answers are kept. */
+    /** Maximum number of cached queries. */
     private static final int MAX_CACHED = 64;
 
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
     /**
-     * The last answer to a question. Its lock lets others who ask the same wait for the same answer. The answer may have megabytes, so the
-     * garbage collector can take it.
+     * The cached result of one query. Concurrent identical queries wait on this entry's lock and share the result. The
+     * result is weakly referenced because it may take megabytes.
      */
     private static final class CacheEntry {
         private long takenNanos;
@@ -76,8 +76,8 @@ public final class FleetView implements Feature {
     }
 
     /**
-     * @param limit how long to wait for the answers of the others
-     * @param clock that events and history use, too
+     * @param limit how long to wait for the peers to respond
+     * @param clock the clock that the event log and the history also use
      */
     FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers, Duration limit, Clock clock) {
         this.local = local;
@@ -111,7 +111,8 @@ public final class FleetView implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-        // The clocks are compared on arrival, because time spent in the queue of the worker would look like skew.
+        // Compare the sender's clock with ours as soon as a request arrives. Time spent in the worker's queue would
+        // otherwise look like clock skew.
         peers.answerLater(FleetRequest.QUESTION, Runnable::run, this::answer);
     }
 
@@ -131,7 +132,8 @@ public final class FleetView implements Feature {
         List<String> alive = peers.view().stream()
                 .flatMap(view -> view.otherIds().stream().filter(view::isAlive))
                 .toList();
-        // The timeout must not be delayed while the worker computes an answer for another load balancer.
+        // Run the timeout on a separate thread, because the main worker may be busy computing a response for another
+        // load balancer.
         try (Worker timers = Worker.named("fleet-ask")) {
             var remote = peers.ask(
                     FleetRequest.QUESTION, alive, new FleetRequest(part, argument, clock.millis()), limit, timers);
@@ -147,10 +149,11 @@ public final class FleetView implements Feature {
     }
 
     /**
-     * A part of the state.
+     * Returns one part of the cluster state.
      *
-     * @param argument name of an application, or the time of the last known event; empty for everything
-     * @return an object with the list; must not be changed
+     * @param argument a part-specific argument, such as an application name or the time of the last known event; empty
+     *     for everything
+     * @return a shared JSON object that contains the list and must not be modified
      */
     public ObjectNode read(FleetPart part, String argument) {
         CacheEntry cached = cached(part.label() + ' ' + argument);
@@ -180,7 +183,7 @@ public final class FleetView implements Feature {
         return local.recentStatus();
     }
 
-    /** When machines have left the cluster last, by their names, as far as the events of this load balancer tell. */
+    /** Returns when each machine last left the cluster according to the local event log, keyed by machine name. */
     public Map<String, Instant> departures() {
         return events.departures();
     }
@@ -207,7 +210,7 @@ public final class FleetView implements Feature {
                 .filter(member -> !answers.containsKey(member.id()))
                 .toList();
         Map<String, String> names = names(members);
-        // The own answer first, so that its texts count.
+        // Put the local response first, so that its text values take precedence when the responses are merged.
         Map<String, ArrayNode> byName = new LinkedHashMap<>();
         byName.put(names.getOrDefault("", "this"), answers.get(""));
         Map<String, ArrayNode> others = new TreeMap<>();
@@ -244,7 +247,7 @@ public final class FleetView implements Feature {
         return merged;
     }
 
-    /** Names of load balancers by their ids. That of this one has the key "". */
+    /** Returns the load balancer names, keyed by member ID. The local load balancer has the empty key. */
     private Map<String, String> names(List<Member> others) {
         Map<String, String> names = new HashMap<>();
         for (Member other : others) {
@@ -256,7 +259,7 @@ public final class FleetView implements Feature {
         return names;
     }
 
-    /** Entries that are the same except for the time since when are shown once. */
+    /** Combines the lists, merging entries that differ only in their {@code since} field. */
     private static void union(Map<String, ArrayNode> byName, ArrayNode list) {
         Map<JsonNode, ObjectNode> merged = new LinkedHashMap<>();
         byName.forEach((name, entries) -> {
@@ -276,7 +279,7 @@ public final class FleetView implements Feature {
         merged.values().forEach(list::add);
     }
 
-    /** The newest first. */
+    /** Merges the request lists, newest first, up to {@code limit} entries. */
     private static void requests(Map<String, ArrayNode> byName, int limit, ArrayNode list) {
         List<ObjectNode> all = new ArrayList<>();
         byName.forEach((name, entries) -> entries.forEach(entry -> {
@@ -290,7 +293,7 @@ public final class FleetView implements Feature {
         all.stream().limit(limit).forEach(list::add);
     }
 
-    /** One entry for each load balancer in the cluster, also for those that did not answer. */
+    /** Adds an entry for each load balancer in the cluster, including any that did not respond. */
     private void loadBalancers(Map<String, ArrayNode> byName, ArrayNode list) {
         Map<String, ProcessEntry> processes = new HashMap<>();
         byName.forEach((name, entries) ->

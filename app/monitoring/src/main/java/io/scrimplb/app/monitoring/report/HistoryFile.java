@@ -17,17 +17,20 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * A file with a part of the history: a list of entries, compressed and in Base64. The checksum of the compression shows whether it is damaged or
- * cut. Not thread-safe.
+ * A file that stores part of the history as a gzip-compressed, Base64-encoded list of entries. The gzip checksum
+ * detects corruption and truncation. Not thread-safe.
  */
 final class HistoryFile {
-    /** Compressed bytes after which further entries are left out. As text, the file then has less than the 4 MB of a {@link SavedState}. */
+    /**
+     * The compressed size beyond which further entries are omitted. This keeps the encoded file below the 4 MB limit of
+     * a {@link SavedState}.
+     */
     static final int MAX_BYTES = 2_800_000;
 
-    /** A larger file is written less often, so that it wears the disk by 170 MB a day at most, */
+    /** The average write budget, about 170 MB per day. Larger files are written less often to limit disk wear. */
     private static final int BYTES_PER_SECOND = 2_000;
 
-    /** but at least this often. */
+    /** Maximum interval between writes, regardless of the write budget. */
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(15);
 
     private static final int FORMAT = 1;
@@ -48,7 +51,7 @@ final class HistoryFile {
             this.compressed = compressed;
         }
 
-        /** Returns false if the file is full. An entry may have 100 kB. */
+        /** Starts a new entry of up to 100 kB, or returns false if the file is full. */
         boolean beginEntry() throws IOException {
             if (compressed.size() >= MAX_BYTES) {
                 return false;
@@ -73,7 +76,7 @@ final class HistoryFile {
     private final Duration shortestPause;
     private long dueNanos;
 
-    /** @param firstNanos when it may be written first, as {@link System#nanoTime()} */
+    /** @param firstNanos the earliest time for the first write, as a {@link System#nanoTime()} value */
     HistoryFile(SavedState file, Writer content, Duration shortestPause, long firstNanos) {
         this.file = file;
         this.content = content;
@@ -93,7 +96,7 @@ final class HistoryFile {
         return Base64.getEncoder().encodeToString(compressed.toByteArray());
     }
 
-    /** The reader gets nothing from a text that is damaged. */
+    /** Decodes a file. The checksum is verified first, so the reader never sees corrupt data. */
     static void decode(String text, Reader reader) throws IOException {
         byte[] compressed = Base64.getDecoder().decode(text);
         try (Input whole = new Input(compressed);
@@ -119,7 +122,7 @@ final class HistoryFile {
         return nowNanos - dueNanos >= 0;
     }
 
-    /** Does not wait for the disk. */
+    /** Saves the contents asynchronously and sets the time of the next save. */
     void save(long nowNanos) {
         String text = encode(content);
         long seconds = Math.min(LONGEST_PAUSE.toSeconds(), text.length() / BYTES_PER_SECOND);

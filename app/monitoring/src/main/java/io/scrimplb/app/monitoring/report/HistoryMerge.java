@@ -10,25 +10,31 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
-/** Adds the series of several load balancers, step by step. Stateless. */
+/** Sums the time series of several load balancers. Stateless. */
 final class HistoryMerge {
-    /** Load balancers take their samples at different moments, so the newest step may be missing in some series. */
+    /**
+     * Number of time steps by which one load balancer's series may lag behind the newest series and still count as
+     * current. Some lag is normal, because load balancers take their samples at different moments.
+     */
     private static final int LATE_STEPS = 2;
 
     private static final double MICROS_PER_SECOND = 1e6;
     private static final double[] PERCENTILES = {0.5, 0.95, 0.99};
     private static final String[] PERCENTILE_FIELDS = {"p50-seconds", "p95-seconds", "p99-seconds"};
 
-    /** Gives a sketch its weight in thousandths, so that a load balancer with few requests counts, too. */
+    /**
+     * When the latencies of several load balancers are merged, each is weighted by its request rate. This minimum
+     * weight ensures that a load balancer with very few requests still counts.
+     */
     private static final double MIN_WEIGHT = 0.001;
 
     private HistoryMerge() {}
 
     /**
-     * Merges series of {@link TrafficHistory#read}.
+     * Merges the series returned by {@link TrafficHistory#read}.
      *
-     * @param byName the series by load balancer
-     * @param into gets {@code start}, {@code step-seconds}, and the series
+     * @param byName the series, keyed by load balancer name
+     * @param into receives {@code start}, {@code step-seconds} and the merged series
      */
     static void merge(HistoryQuery query, Map<String, ArrayNode> byName, ObjectNode into) {
         List<JsonNode> parts = new ArrayList<>();
@@ -51,7 +57,7 @@ final class HistoryMerge {
         percentiles(parts, first, points, into);
     }
 
-    /** The newest step that all have, except those that stopped taking samples. */
+    /** Returns the newest step that is present in all series, ignoring series that are no longer being sampled. */
     private static int last(List<JsonNode> parts) {
         int newest = parts.stream().mapToInt(HistoryMerge::last).max().orElse(0);
         return parts.stream()
@@ -65,7 +71,7 @@ final class HistoryMerge {
         return part.path(TrafficHistory.LAST).asInt();
     }
 
-    /** @param asCounts whether to turn rates into the counts of each step */
+    /** @param asCounts whether to convert each rate to a total count for its time step */
     private static void sum(String field, boolean asCounts, List<JsonNode> parts, int first, ArrayNode sums) {
         for (int step = first; step < first + HistorySpan.POINTS; step++) {
             double sum = 0;
@@ -89,7 +95,7 @@ final class HistoryMerge {
         }
     }
 
-    /** Where a step is in a series; its size or -1 if it is not there. */
+    /** Returns the index of a step in a series, or -1 if the series does not contain it. */
     private static int index(JsonNode part, String field, int step) {
         int size = part.path(field).size();
         int index = step - (last(part) - size + 1);
@@ -131,7 +137,8 @@ final class HistoryMerge {
             return Base64.getDecoder()
                     .decode(part.path(TrafficHistory.LATENCIES).asText());
         } catch (IllegalArgumentException e) {
-            // From a load balancer of another version. Its other figures still count.
+            // Ignore latencies that cannot be decoded, such as those from a load balancer on another version. Its other
+            // statistics are still used.
             return new byte[0];
         }
     }

@@ -4,12 +4,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Which history to read.
+ * A query for traffic history.
  *
- * @param name of the application or load balancer; empty for the other scopes
+ * @param name the name of the application or load balancer; empty for the fleet scope
  */
 public record HistoryQuery(HistorySpan span, Scope scope, String name) {
-    /** Whose traffic. */
+    /** The traffic that a query covers. */
     public enum Scope {
         /** All traffic of all load balancers. */
         FLEET,
@@ -25,12 +25,12 @@ public record HistoryQuery(HistorySpan span, Scope scope, String name) {
         return HistorySpan.of(span).map(found -> new HistoryQuery(found, scope, name));
     }
 
-    /** As the argument of {@link FleetPart#HISTORY}. */
+    /** Encodes this query as the argument of {@link FleetPart#HISTORY}. */
     public String text() {
         return span.label() + ' ' + scope.name().toLowerCase(Locale.ROOT) + ' ' + name;
     }
 
-    /** @throws IllegalArgumentException if {@link #text()} did not write it */
+    /** @throws IllegalArgumentException if the text is not in the format of {@link #text()} */
     static HistoryQuery parse(String text) {
         String[] words = text.split(" ", 3);
         if (words.length < 2) {

@@ -3,14 +3,16 @@ package io.scrimplb.app.monitoring.report;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** How far a history reaches back. A longer one has longer steps, so that each has the same number of points. */
+/** The time range of a history. Longer spans use longer steps, so that all spans have the same number of points. */
 public enum HistorySpan {
     QUARTER("15m", 4, 24),
     HOUR("1h", 16, 24),
     DAY("24h", 384, 24),
     MONTH("30d", 11_520, 30);
 
-    /** 15 minutes in steps of 4 s. More than a chart has room for on a phone, and enough for a large screen. */
+    /**
+     * Number of points per span, which equals 15 minutes in 4 s steps. This is enough for a chart on a large screen.
+     */
     static final int POINTS = 225;
 
     private final String label;
@@ -23,7 +25,7 @@ public enum HistorySpan {
         this.stepSeconds = stepSeconds;
     }
 
-    /** Its name in requests. */
+    /** Returns the name used in requests. */
     String label() {
         return label;
     }
@@ -32,12 +34,18 @@ public enum HistorySpan {
         return stepSeconds;
     }
 
-    /** Number of the step that contains a moment. All load balancers count from the epoch, so their steps agree. */
+    /**
+     * Returns the number of the step that contains the given time. Steps are counted from the epoch, so all load
+     * balancers agree on them.
+     */
     int stepAt(long epochSecond) {
         return (int) (epochSecond / stepSeconds);
     }
 
-    /** Number of the steps in which the {@link UsageLedger} counts. They are longer than those of the charts; those of a month are the days of UTC. */
+    /**
+     * Returns the number of steps that the {@link UsageLedger} uses for this span. They are longer than chart steps;
+     * for a month, each step is a UTC day.
+     */
     int usageSteps() {
         return usageSteps;
     }
@@ -50,7 +58,11 @@ public enum HistorySpan {
         return epochMillis / usageStepMillis();
     }
 
-    /** @param label such as {@code 24h} */
+    /**
+     * Returns the span with the given label, if there is one.
+     *
+     * @param label a label such as {@code 24h}
+     */
     public static Optional<HistorySpan> of(String label) {
         return Arrays.stream(values()).filter(span -> span.label.equals(label)).findFirst();
     }

@@ -14,28 +14,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** What this load balancer says about machines: the load of its own, and what it has in flight to each member. Thread-safe. */
+/** Reports the load of this load balancer's host and its number of requests in flight to each member. Thread-safe. */
 public final class HostReport {
     /**
-     * @param id of the load balancer as a member; empty before it has joined
-     * @param cpu the busy share of the host's processors, from 0 to 1
-     * @param memory the used share of the host's memory, from 0 to 1
-     * @param inFlight requests and connections, by the handle of the member that has them
+     * @param id the load balancer's member ID; empty before it has joined
+     * @param cpu the host's CPU utilization, from 0 to 1
+     * @param memory the host's memory utilization, from 0 to 1
+     * @param inFlight the number of requests and connections in flight, keyed by the handle of the member serving them
      */
     public record Entry(
             String version, String id, Optional<Double> cpu, Optional<Double> memory, Map<String, Integer> inFlight) {}
 
-    /** Processor load is the average since the previous report. If that report is older than this, a new measurement starts. */
+    /**
+     * Maximum period over which CPU load is averaged. The load is normally averaged since the previous report. If that
+     * report is older than this, a short new measurement is taken instead.
+     */
     private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** The duration of a new measurement. */
+    /** How long to measure the CPU load when there is no recent measurement to continue from. */
     private static final long MEASURING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private @Nullable HostLoadMeter meter;
     private long measuredNanos;
     private Optional<HostLoad> load = Optional.empty();
 
-    /** May block for the duration of a measurement. */
+    /** Returns the current report. May block for the duration of a measurement. */
     Entry read(AdminStatus status) {
         Map<String, Integer> inFlight = new HashMap<>();
         for (ApplicationStatus application : status.applications()) {

@@ -4,12 +4,15 @@ import io.scrimplb.proxy.telemetry.LatencyDistribution;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Learns how long the requests of an application usually take, to tell which ones are slow. Not thread-safe. */
+/** Learns an application's typical latency in order to detect slow requests. Not thread-safe. */
 final class LatencyBaseline {
-    /** Samples after which the earlier ones count half: a quarter of an hour. So a disturbance of some minutes does not become usual. */
+    /**
+     * The weight of older samples is halved after this many samples, which span 15 minutes. That is slow enough that a
+     * slowdown of a few minutes does not become the baseline.
+     */
     private static final int HALF_LIFE = HistorySpan.POINTS;
 
-    /** A request is slow if it takes this many times as long as 95 of 100 requests do. */
+    /** A request is slow if its latency exceeds the 95th percentile by this factor. */
     private static final double FACTOR = 3;
 
     private static final double MOST = 0.95;
@@ -17,13 +20,16 @@ final class LatencyBaseline {
 
     private static final double HALF = 0.5;
 
-    /** Requests that tell what is usual. Each counts in about ten samples. */
+    /**
+     * Minimum number of latency observations for a usable baseline. This corresponds to about 100 requests, because
+     * samples overlap and each request is counted in about ten of them.
+     */
     private static final int ENOUGH = 1_000;
 
-    /** Requests in a sample. The median of fewer is chance. */
+    /** Minimum number of requests in a sample for its median to be meaningful. */
     private static final int FEWEST = 20;
 
-    /** Nobody notices less. */
+    /** Latencies below this value never count as slow, because users do not notice them. */
     private static final long LEAST_SLOW_NANOS = 100_000_000;
 
     private LatencyDistribution usual = new LatencyDistribution();
@@ -44,7 +50,9 @@ final class LatencyBaseline {
         }
     }
 
-    /** The application is not offered now, so it is not slow either. What was usual is kept for its return. */
+    /**
+     * Clears the latest sample when the application disappears. The baseline is kept in case the application returns.
+     */
     void gone() {
         if (last.count() > 0) {
             last = new LatencyDistribution();
@@ -52,8 +60,10 @@ final class LatencyBaseline {
     }
 
     /**
-     * How the last sample was slower than usual, in a few words; empty if it was not. Compares the medians: within minutes, a disturbance would
-     * change what 95 of 100 requests usually take.
+     * Returns a short description if the median latency of the latest sample is far above the usual median.
+     *
+     * <p>The 95th percentile would not work here. Slow requests also feed the baseline and would raise its 95th
+     * percentile within minutes, making an ongoing slowdown look normal.
      */
     Optional<String> slowness() {
         double now = last.percentile(HALF);
@@ -67,7 +77,7 @@ final class LatencyBaseline {
                 : Optional.empty();
     }
 
-    /** The latency from which on a request is slow; 0 if too little is known. */
+    /** Returns the latency threshold for slow requests, or 0 if there is not enough data. */
     long slowNanos() {
         return usual.count() < ENOUGH
                 ? 0

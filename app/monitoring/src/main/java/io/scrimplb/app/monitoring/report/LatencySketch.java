@@ -3,12 +3,14 @@ package io.scrimplb.app.monitoring.report;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
 
 /**
- * A distribution of latencies in {@link #BYTES} bytes, for long series. Each byte is the bucket that a certain share of the requests did
- * not exceed. The percentiles that are shown are among these shares, so they are the same as those of the distribution. Sketches of
- * several load balancers can be merged. The result is then wrong by one share at most, such as the 90th percentile instead of the 95th.
+ * Encodes a latency distribution in {@link #BYTES} bytes, for use in long time series. Each byte holds the histogram
+ * bucket of one fixed percentile. Every percentile shown to users has its own byte, and so loses no precision.
+ *
+ * <p>Merging the sketches of several load balancers is approximate. For example, the merged 95th percentile may really
+ * be the 90th.
  */
 final class LatencySketch {
-    /** In thousandths, ascending. */
+    /** The stored percentiles in thousandths, in ascending order. */
     private static final int[] SHARES = {200, 500, 700, 800, 900, 950, 990, 1_000};
 
     static final int BYTES = SHARES.length;
@@ -35,7 +37,7 @@ final class LatencySketch {
     /**
      * Adds the latencies of a sketch to a distribution.
      *
-     * @param weight such as the number of requests
+     * @param weight how much this sketch counts relative to others, for example its number of requests
      */
     static void addTo(LatencyDistribution sum, byte[] from, int at, double weight) {
         int before = 0;

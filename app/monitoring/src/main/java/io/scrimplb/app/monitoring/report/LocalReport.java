@@ -45,15 +45,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this load balancer knows, as entries that can be merged with those of other load balancers. They are computed on request.
- * Thread-safe.
+ * Reports this load balancer's state as entries that can be merged with the entries of other load balancers. Entries
+ * are computed on demand. Thread-safe.
  */
 public final class LocalReport {
     private static final double MILLIS_PER_SECOND = 1e3;
-    /** Domains of an application in the list of all applications. Some have thousands. */
+    /** Maximum number of domains per application in the application list, because some applications have thousands. */
     static final int MAX_DOMAINS = 20;
 
-    /** Requests in an answer. */
+    /** Maximum number of requests in a response. */
     static final int MAX_REQUESTS = 200;
 
     private static final double NANOS_PER_SECOND = 1e9;
@@ -61,15 +61,15 @@ public final class LocalReport {
     private static final DateTimeFormatter MILLIS =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
-    /** With more applications, a status takes milliseconds to make. */
+    /** Above this number of applications the status is cached, because building it takes milliseconds. */
     private static final int MANY_APPLICATIONS = 500;
 
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * The process of a load balancer. A value that the platform does not provide is null.
+     * Statistics about a load balancer's process. Values that the platform does not provide are null.
      *
-     * @param cpu its share of all processors since the previous report, from 0 to 1
+     * @param cpu the fraction of total CPU capacity that the process has used since the previous report, from 0 to 1
      */
     record ProcessEntry(
             String version,
@@ -125,14 +125,17 @@ public final class LocalReport {
         this.sampler = sampler;
     }
 
-    /** The status now. */
+    /** Returns a freshly computed status. */
     public AdminStatus status() {
         AdminStatus now = status.get();
         last = now.applications().size() > MANY_APPLICATIONS ? new Taken(now, System.nanoTime()) : null;
         return now;
     }
 
-    /** For what a page or the alerts ask again and again: with many applications, the status that somebody has made in the last seconds. */
+    /**
+     * Returns the status for callers that poll, such as the console and alerts. With many applications, it may be a few
+     * seconds old.
+     */
     public AdminStatus recentStatus() {
         Taken taken = last;
         return taken != null && System.nanoTime() - taken.nanos < RECENT_NANOS ? taken.status : status();
@@ -150,7 +153,8 @@ public final class LocalReport {
         List<ApplicationStatus> shown = of.applications().stream()
                 .filter(application -> wanted.test(application.name()))
                 .toList();
-        // Finding the reasons takes a look at all endpoints.
+        // Look up why endpoints are failing only if at least one is not serving, because the lookup scans all
+        // endpoints.
         boolean fit = shown.stream()
                 .flatMap(application -> application.endpoints().stream())
                 .allMatch(EndpointStatus::serves);
@@ -198,7 +202,7 @@ public final class LocalReport {
                 List.of());
     }
 
-    /** The hosts in its routes. */
+    /** Returns up to {@code limit} hosts from the application's routes. */
     private static Set<String> domains(ApplicationStatus application, int limit) {
         Set<String> domains = new LinkedHashSet<>();
         for (Route route : application.routes()) {
@@ -294,7 +298,11 @@ public final class LocalReport {
         return endpoint != null ? endpoint.label() : address == null ? null : EndpointLabels.ofUnknown(address);
     }
 
-    /** @param log null if the entry is not for the log */
+    /**
+     * Converts a sampled request to its API form.
+     *
+     * @param log the query if the entry is for {@code /api/v1/log}, which includes additional fields; otherwise null
+     */
     private static RequestEntry entry(
             SampledRequest request, Map<String, EndpointStatus> endpoints, @Nullable LogQuery log) {
         EndpointStatus endpoint = endpoints.get(request.application() + ' ' + request.endpointText());

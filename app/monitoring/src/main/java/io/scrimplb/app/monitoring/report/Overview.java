@@ -22,11 +22,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that the first page of the console shows. It chooses the applications of a page from the own status, and asks the load balancers only about
- * these. So its size and its cost hardly grow with the number of applications. Thread-safe.
+ * Builds the data for the console's overview page. It selects one page of applications from the local status and
+ * queries the load balancers only for that page, so its cost barely depends on the total number of applications.
+ * Thread-safe.
  */
 public final class Overview {
-    /** Applications of a page. */
+    /** Maximum number of applications per page. */
     public static final int MAX_ROWS = 100;
 
     private static final int MAX_PROBLEMS = 20;
@@ -49,10 +50,10 @@ public final class Overview {
     }
 
     /**
-     * One page of the applications, those with errors first, then those with warnings, then by name.
+     * Returns one page of applications, sorted by severity (errors, then warnings) and then by name.
      *
-     * @param filter a part of a name, domain, machine or address; empty for all
-     * @param limit 0 to {@link #MAX_ROWS}
+     * @param filter a substring of a name, domain, machine or address; empty to match everything
+     * @param limit from 0 to {@link #MAX_ROWS}
      */
     public ObjectNode page(HistorySpan span, String filter, int offset, int limit) {
         Status cluster = fleet.status(FleetPart.PROBLEMS);
@@ -98,7 +99,10 @@ public final class Overview {
         return answer;
     }
 
-    /** The row of one application, with all its domains and endpoints. Empty if no load balancer knows it. */
+    /**
+     * Returns an application's row with all its domains and endpoints, or empty if no load balancer knows the
+     * application.
+     */
     public Optional<ObjectNode> application(String name, HistorySpan span) {
         ObjectNode answer = fleet.read(FleetPart.OVERVIEW, new OverviewQuery(span, true, List.of(name)).text())
                 .deepCopy();
@@ -128,7 +132,10 @@ public final class Overview {
         return Optional.empty();
     }
 
-    /** Errors come first among the problems. */
+    /**
+     * Returns a sort key for an application's severity. Only its first problem is examined, because errors are listed
+     * first.
+     */
     private static int rank(@Nullable List<ProblemEntry> problems) {
         return problems == null ? 2 : problems.get(0).isError() ? 0 : 1;
     }

@@ -3,12 +3,12 @@ package io.scrimplb.app.monitoring.report;
 import java.util.List;
 
 /**
- * The applications of which somebody wants the traffic and the usage.
+ * A query for the traffic and usage of the named applications.
  *
- * @param whole whether with all their domains and endpoints, and as they are this very moment
+ * @param whole whether to include all domains and endpoints, and to bypass the cached status
  */
 record OverviewQuery(HistorySpan span, boolean whole, List<String> names) {
-    /** As the argument of {@link FleetPart#OVERVIEW}. */
+    /** Encodes this query as the argument of {@link FleetPart#OVERVIEW}. */
     String text() {
         return span.label() + ' ' + whole + ' ' + String.join(" ", names);
     }

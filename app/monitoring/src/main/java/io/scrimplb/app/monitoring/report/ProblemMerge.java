@@ -32,10 +32,11 @@ final class ProblemMerge {
     private ProblemMerge() {}
 
     /**
-     * Returns each problem once, errors first and then the oldest. The text is that of the first load balancer by name, so it does not depend on
-     * which load balancer is asked.
+     * Returns the problems of all load balancers without duplicates, errors first and then oldest first. If several
+     * load balancers report a problem, the text from the alphabetically first one is used, so that the result is the
+     * same on every load balancer.
      *
-     * @param responses lists of {@link Identified}, by load balancer
+     * @param responses lists of {@link Identified}, keyed by load balancer name
      * @param unanswered the host names of the load balancers that have not sent their lists
      */
     static Stream<ProblemEntry> merge(Map<String, ArrayNode> responses, List<String> unanswered) {

@@ -6,11 +6,12 @@ import io.scrimplb.app.monitoring.accesslog.SampledRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link SampledRequest} as the API lists it. Only {@code /api/v1/log} has {@code serial}, {@code omitted} and {@code client}.
+ * A {@link SampledRequest} as the API lists it. Only {@code /api/v1/log} includes {@code serial}, {@code omitted} and
+ * {@code client}.
  *
- * @param time always with milliseconds, so that times can be sorted as texts
+ * @param time always includes milliseconds, so that timestamps can be sorted as strings
  * @param status 0 if there was no response
- * @param label the name by which people know the endpoint
+ * @param label the endpoint's display name
  * @param loadBalancer the load balancer that handled the request; empty before the entries are merged
  */
 public record RequestEntry(

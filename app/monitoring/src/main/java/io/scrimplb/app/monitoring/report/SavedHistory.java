@@ -15,14 +15,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps usage, charts and events over a restart. A process that is replaced saves them before the new one reads them, but goes on serving. When it
- * ends, it leaves what it has served since in a file of its own, which the new one adds and removes. Thread-safe.
+ * Persists usage, charts and events across restarts. Thread-safe.
+ *
+ * <p>When a new process replaces this one, the old process saves the history but keeps serving its clients. On exit,
+ * the old process writes the usage since that save to a separate file. The new process merges that file and deletes it.
  */
 public final class SavedHistory {
-    /** What a kill loses at most, unless a file is large. */
+    /** Interval between saves, and thus the most history that a crash can lose. Large files are saved less often. */
     static final Duration PAUSE = Duration.ofMinutes(3);
 
-    /** The first event after a calm time is saved with the next sample. */
+    /**
+     * Minimum interval between saves of the events. The first event after a quiet period is saved with the next sample.
+     */
     private static final Duration EVENT_PAUSE = Duration.ofMinutes(1);
 
     private static final String REMAINDERS = "history-remainders";
@@ -66,7 +70,7 @@ public final class SavedHistory {
         open = true;
     }
 
-    /** Call it after each sample. */
+    /** Saves the files that are due. Call this after each sample. */
     synchronized void saveIfDue(long nowNanos) {
         if (!open) {
             return;
@@ -91,7 +95,7 @@ public final class SavedHistory {
         }
     }
 
-    /** Saves everything for the process that replaces this one. No sample may follow. */
+    /** Saves everything for the successor process. No samples may be taken afterwards. */
     synchronized void release() {
         if (open) {
             saveAll();
@@ -103,7 +107,7 @@ public final class SavedHistory {
         open = false;
         long now = System.nanoTime();
         Map<String, Usage> served = history.takeServed();
-        // A process that has failed to start has nothing to add.
+        // Save usage and charts only if this process recorded anything. It may have failed during startup.
         if (sampled || !served.isEmpty() || events.added() > 0) {
             history.add(served);
             usageFile.save(now);
@@ -112,7 +116,7 @@ public final class SavedHistory {
         saveEvents(now);
     }
 
-    /** Call it when the last client has left. */
+    /** Saves the remaining history. Call this after the last client has disconnected. */
     synchronized void close() {
         if (open) {
             saveAll();
@@ -136,7 +140,7 @@ public final class SavedHistory {
                 }
             }
         });
-        // A disk that hangs must not keep the process from ending.
+        // Write on another thread, so that a hung disk cannot prevent the process from exiting.
         Worker writer = Worker.named("history-remainder");
         writer.execute(() -> {
             try {
@@ -152,7 +156,10 @@ public final class SavedHistory {
         writer.close(Duration.ofSeconds(10));
     }
 
-    /** Returns whether there was one. Each is removed before it counts, so none counts twice. */
+    /**
+     * Adds the usage that old processes recorded while draining after a handover. Each such process leaves a file,
+     * which is deleted before it is merged so that it cannot be counted twice. Returns whether there were any files.
+     */
     private boolean takeRemainders() {
         String[] names = remainders.path().toFile().list((directory, name) -> name.endsWith(REMAINDER));
         boolean taken = false;

@@ -12,12 +12,12 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The status of the cluster, merged from all load balancers. The API resources {@code applications}, {@code members}
- * and {@code problems} each return this record with one of its lists. The commands, the doctor and the console's
- * overview read it.
+ * The status of the cluster, merged from all load balancers. It is read by the CLI commands, the doctor and the
+ * console's overview. The API resources {@code applications}, {@code members} and {@code problems} all return this
+ * record, and each fills in one of those three lists.
  *
  * @param backend whether the status comes from a backend, which knows only its own applications
- * @param problems errors first, then the oldest
+ * @param problems sorted with errors first, and then from oldest to newest
  * @param unanswered the load balancers that did not respond
  */
 public record Status(
@@ -27,12 +27,18 @@ public record Status(
         List<ProblemEntry> problems,
         List<String> unanswered) {
 
-    /** As {@link MemberEntry#backendBeside}. The status of a backend lists each process separately. */
+    /**
+     * Returns the backend that runs on the same machine as a load balancer; see {@link MemberEntry#backendBeside}.
+     * Always empty if this status comes from a backend, because such a status lists each process separately.
+     */
     public Optional<MemberEntry> backendBeside(MemberEntry loadBalancer) {
         return backend ? Optional.empty() : loadBalancer.backendBeside(members);
     }
 
-    /** Returns the members without the backends that are {@linkplain #backendBeside shown with a load balancer}. */
+    /**
+     * Returns the members to list as machines. A backend is omitted if it is {@linkplain #backendBeside shown together
+     * with a load balancer}.
+     */
     public List<MemberEntry> machines() {
         List<MemberEntry> machines = new ArrayList<>(members);
         members.stream()
@@ -41,7 +47,10 @@ public record Status(
         return machines;
     }
 
-    /** Returns the name of a member's machine, or its unique name if another member in that role would look the same. */
+    /**
+     * Returns the name to display for a member, which is normally its machine's name. If another member has the same
+     * role and machine name, returns the member's unique name instead.
+     */
     public String displayName(MemberEntry member) {
         String host = ClusterIdentity.displayName(member.host());
         boolean ambiguous = members.stream()

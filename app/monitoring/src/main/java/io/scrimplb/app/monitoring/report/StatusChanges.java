@@ -29,7 +29,10 @@ import java.util.stream.Stream;
 
 /** Finds out what has changed between two snapshots of the status, and returns it as events. Stateless. */
 final class StatusChanges {
-    /** These concern a whole member or version, which has an event of its own, or come and go too often. */
+    /**
+     * Endpoint states that are not logged as endpoint events. Some change too often, and the others already cause an
+     * event about the member or the application version.
+     */
     private static final Set<EndpointFact> REPORTED_ELSEWHERE = Set.of(
             EndpointFact.SUSPECTED,
             EndpointFact.LEAVING,
@@ -57,7 +60,7 @@ final class StatusChanges {
         return changes.events;
     }
 
-    /** A backend that has not said yet who it is may be a tenant, too. */
+    /** Marks the events caused by tenants. A backend that has not identified itself yet is treated as a tenant. */
     private void markTenants() {
         if (events.isEmpty()) {
             return;
@@ -271,7 +274,12 @@ final class StatusChanges {
         return problem.identity();
     }
 
-    /** An application that is refused has no endpoint whose event could tell why. */
+    /**
+     * Returns whether a more specific event already covers this problem, making a generic problem event unnecessary.
+     *
+     * <p>For example, when an application goes down because its endpoints fail, the endpoint events cover it. When it
+     * is down because it was rejected, no other event does.
+     */
     private static boolean hasOwnEvent(Problem problem) {
         return switch (problem.state()) {
             case Problem.DOWN -> problem.is(RoutingProblem.APPLICATION_DOWN);

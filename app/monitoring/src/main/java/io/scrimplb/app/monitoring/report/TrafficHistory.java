@@ -23,32 +23,36 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The traffic of this load balancer in the last 30 days, in total and by application. Reads the counters every 4 seconds. Its {@link UsageLedger} has
- * the counts of all applications. Charts take more memory, so only some hundred applications have them, from their first request on. Thread-safe.
+ * Records this load balancer's traffic over the last 30 days, in total and per application, by sampling the counters
+ * every 4 seconds. The {@link UsageLedger} keeps counts for all applications. Charts need more memory, so they are
+ * limited to a few hundred applications and start with an application's first request. Thread-safe.
  */
 public final class TrafficHistory {
     static final String REQUESTS = "requests-per-second";
     static final String LATENCIES = "latencies";
 
-    /** The last step of the series. */
+    /** The JSON field that holds the number of the last step in a series. */
     static final String LAST = "last";
 
-    /** Memory for the charts of all applications: enough for about 300. */
+    /** Memory limit for all application charts, which is enough for about 300 applications. */
     private static final long MAX_BYTES = 8 << 20;
 
-    /** A small machine has a small heap, and needs it for connections. */
+    /** Charts use at most {@code 1/HEAP_SHARE} of the heap, because a small machine needs its heap for connections. */
     private static final int HEAP_SHARE = 50;
 
     private static final int APPLICATION_BYTES = HistorySpan.values().length * TrafficSeries.BYTES;
     private static final int STEP_SECONDS = HistorySpan.QUARTER.stepSeconds();
 
-    /** After this many samples without requests, an application makes room for another one if there are too many. */
+    /** Number of samples without requests after which an application's charts may be evicted to make room. */
     private static final int IDLE_SAMPLES = HistorySpan.POINTS;
 
-    /** After this many, its charts are empty. */
+    /** Number of samples without requests after which an application's charts are empty and are discarded. */
     private static final int EXPIRED_SAMPLES = HistorySpan.POINTS * HistorySpan.MONTH.stepSeconds() / STEP_SECONDS;
 
-    /** A late sample also counts for this number of steps that were missed. */
+    /**
+     * When a traffic sample is taken late, its values are also used for the chart points that were missed, up to this
+     * many.
+     */
     private static final int MAX_MISSED = 2;
 
     private static final TrafficStats IDLE = new TrafficStats();
@@ -59,7 +63,7 @@ public final class TrafficHistory {
         private final LatencyBaseline latency = new LatencyBaseline();
         private int idleSamples;
 
-        /** @param steps how many the sample covers */
+        /** @param steps the number of steps that the sample covers */
         void add(long epochSecond, int steps, Usage served, TrafficStats figures) {
             double seconds = steps * STEP_SECONDS;
             double[] numbers = {
@@ -86,7 +90,7 @@ public final class TrafficHistory {
     private final History total = new History();
     private final Map<String, History> applications = new HashMap<>();
 
-    /** What the ledger has and the charts lack. */
+    /** Usage that has been added to the ledger but not yet to the charts. */
     private final Map<String, Usage> uncharted = new HashMap<>();
 
     private TrafficStats recent = IDLE;
@@ -105,7 +109,7 @@ public final class TrafficHistory {
         this.meter = new UsageMeter(traffic);
     }
 
-    /** How many applications can have charts. */
+    /** Returns how many applications can have charts with the given heap size. */
     static int maxApplications(long heapBytes) {
         return (int) (Math.min(MAX_BYTES, heapBytes / HEAP_SHARE) / APPLICATION_BYTES);
     }
@@ -118,16 +122,20 @@ public final class TrafficHistory {
         return clock;
     }
 
-    /** Samples are taken in the middle of a step, so that a small delay does not matter. */
+    /**
+     * Returns the delay until the next sample. Samples are scheduled for the middle of each time step, so that a
+     * slightly late sample still falls into the right step.
+     */
     Duration untilNextSample() {
         long stepMillis = TimeUnit.SECONDS.toMillis(STEP_SECONDS);
         return Duration.ofMillis(stepMillis - Math.floorMod(clock.millis() - stepMillis / 2, stepMillis));
     }
 
-    /** What the applications have served since the last call, and its sum as {@link UsageLedger#TOTAL}. */
+    /** Returns each application's usage since the last call, with the sum under the key {@link UsageLedger#TOTAL}. */
     synchronized Map<String, Usage> takeServed() {
         Map<String, Usage> served = meter.take();
-        // The bytes of an open console are paid for, but its requests would drown those of a quiet site.
+        // Count the web console's bytes, because traffic costs money. Do not count its requests, because its polling
+        // would dominate the statistics of a quiet site.
         served.computeIfPresent(
                 RoutingHints.CONSOLE_UPSTREAM,
                 (name, usage) -> new Usage(0, 0, usage.bytesIn(), usage.bytesOut(), 0, 0));
@@ -137,17 +145,17 @@ public final class TrafficHistory {
         return served;
     }
 
-    /** Adds what {@link #takeServed} has returned, in this process or in the one before. */
+    /** Adds usage returned by {@link #takeServed} in this process or its predecessor. */
     synchronized void add(Map<String, Usage> served) {
         ledger.add(served, clock.millis());
         served.forEach((name, usage) -> uncharted.merge(name, usage, Usage::plus));
     }
 
-    /** @param nowNanos as {@link System#nanoTime()} */
+    /** @param nowNanos the current {@link System#nanoTime()} */
     synchronized void sample(long nowNanos) {
         long now = clock.instant().getEpochSecond();
         add(takeServed());
-        // In a large cluster, most applications have never had a request.
+        // Sample only applications that have had traffic. In a large cluster, most have never had a request.
         Set<String> used = meter.used();
         used.addAll(applications.keySet());
         TrafficSample sample = new TrafficSample(traffic, nowNanos, used::contains);
@@ -178,12 +186,15 @@ public final class TrafficHistory {
         failures.evaluate(sample, figures, clock.instant());
     }
 
-    /** All traffic at the last sample. Must not be changed. */
+    /** Returns the total traffic in the latest sample. The result must not be modified. */
     synchronized TrafficStats recent() {
         return recent;
     }
 
-    /** Applications that are much slower than usual, each with a sentence without a full stop. Knows the traffic of this load balancer only. */
+    /**
+     * Returns a message, without a final period, for each application that is much slower than usual. Only this load
+     * balancer's traffic is considered.
+     */
     public synchronized List<String> slow() {
         return applications.entrySet().stream()
                 .flatMap(application -> application.getValue().latency.slowness().stream()
@@ -192,7 +203,10 @@ public final class TrafficHistory {
                 .toList();
     }
 
-    /** Begins charts for applications that get their first requests. Those of tenants make room for the operator's, never the other way round. */
+    /**
+     * Creates charts for applications that have received their first requests. If the chart limit has been reached, a
+     * tenant's charts may be dropped to make room for the operator's, but never the reverse.
+     */
     private void admit() {
         applications.values().removeIf(history -> history.idleSamples > EXPIRED_SAMPLES);
         Deque<String> expendable = null;
@@ -209,7 +223,10 @@ public final class TrafficHistory {
         }
     }
 
-    /** The applications with charts: those of tenants first, and those that are idle for longer. */
+    /**
+     * Returns the applications that have charts, sorted in eviction order. Tenants' applications come before the
+     * operator's. Within each group, the application that has been idle longest comes first.
+     */
     private Deque<String> expendable() {
         return applications.entrySet().stream()
                 .sorted(Comparator.comparing((Map.Entry<String, History> one) -> ledger.isOfOperator(one.getKey()))
@@ -224,7 +241,7 @@ public final class TrafficHistory {
         return ledger.isOfOperator(present) == ledger.isOfOperator(fresh) ? idle : ledger.isOfOperator(fresh);
     }
 
-    /** The series that a query asks for, as {@link HistoryMerge} needs them. */
+    /** Returns the requested series in the format that {@link HistoryMerge} expects. */
     synchronized ArrayNode read(HistoryQuery query) {
         ArrayNode list = JsonNodeFactory.instance.arrayNode();
         int last = query.span().stepAt(lastSample == 0 ? clock.instant().getEpochSecond() : lastSample);
@@ -235,7 +252,7 @@ public final class TrafficHistory {
         return list;
     }
 
-    /** Writes the charts, the important ones first. */
+    /** Writes the charts in order of importance until the file is full. */
     synchronized void write(HistoryFile.Output out) throws IOException {
         Deque<String> names = expendable();
         names.add(UsageLedger.TOTAL);
@@ -250,7 +267,7 @@ public final class TrafficHistory {
         }
     }
 
-    /** Reads what {@link #write} wrote, as far as there is room. */
+    /** Reads the charts saved by {@link #write}, up to the application limit. */
     synchronized void read(HistoryFile.Input in) throws IOException {
         while (applications.size() < maxApplications && in.hasEntry()) {
             String name = in.readUTF();

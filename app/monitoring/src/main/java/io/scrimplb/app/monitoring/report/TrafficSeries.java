@@ -11,28 +11,34 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The traffic of one application or load balancer in one {@link HistorySpan}: a ring with a point for each step. The point of the current
- * step is the mean of the samples so far. Not thread-safe.
+ * The traffic of an application or load balancer over one {@link HistorySpan}, stored in a ring buffer with one point
+ * per step. The current step's point is the mean of its samples so far. Not thread-safe.
  */
 final class TrafficSeries {
-    /** The numbers of a point, in the order in which {@link #add} takes them. */
+    /** The names of the values in each point, in the order that {@link #add} expects. */
     static final List<String> FIELDS =
             List.of(TrafficHistory.REQUESTS, "errors-per-second", "bytes-per-second", "in-flight");
 
-    /** Memory for one series: its step, its samples, the numbers and a sketch for each point, and the distribution of the current step. */
+    /**
+     * Estimated memory per series: the step number, sample count, values and sketch of each point, plus the current
+     * step's latency distribution.
+     */
     static final int BYTES = HistorySpan.POINTS * (4 + 2 + 4 * FIELDS.size() + LatencySketch.BYTES)
             + LatencyDistribution.BUCKETS * 8
             + 4 * 16
             + 48;
 
-    /** The series that tells for how long each step was observed. It is less than the step for the first one and the running one. */
+    /**
+     * The JSON field that lists, for each time step, how many seconds were actually sampled. This is less than the full
+     * length for the first step and for the step still in progress.
+     */
     static final String OBSERVED = "observed-seconds";
 
     private static final int NONE = -1;
 
     private final HistorySpan span;
 
-    /** The number of the step for which each point is valid. */
+    /** For each slot of the ring buffer, the number of the time step whose data it holds. */
     private final int[] steps = new int[HistorySpan.POINTS];
 
     private final short[] samples = new short[HistorySpan.POINTS];
@@ -46,7 +52,7 @@ final class TrafficSeries {
         Arrays.fill(steps, NONE);
     }
 
-    /** Adds a sample for the step that contains a moment. */
+    /** Adds a sample to the step that contains the given time. */
     void add(long epochSecond, double[] numbers, LatencyDistribution recent) {
         int step = span.stepAt(epochSecond);
         int slot = slot(step);
@@ -70,16 +76,17 @@ final class TrafficSeries {
         return Math.floorMod(step, HistorySpan.POINTS);
     }
 
-    /** Precise enough to show one request in the longest step. */
+    /** Rounds a rate, keeping enough precision to represent a single request in the longest step. */
     static double rounded(double value) {
         double precision = value < 1 ? 1e6 : value < 1_000 ? 1e3 : 1;
         return Math.round(value * precision) / precision;
     }
 
     /**
-     * Writes all points for another load balancer, {@code null} for steps without samples.
+     * Writes all points as JSON, to be sent to another load balancer. Time steps without samples are written as {@code
+     * null}.
      *
-     * @param last the last step
+     * @param last the number of the last time step to write
      */
     void writeTo(ObjectNode entry, int last) {
         List<ArrayNode> lists = FIELDS.stream().map(entry::putArray).toList();
@@ -107,7 +114,7 @@ final class TrafficSeries {
         for (short taken : samples) {
             out.writeShort(taken);
         }
-        // As distances, most steps are equal and take no room.
+        // Subtract the slot index from each step number. Most of the results are equal, so they compress well.
         for (int slot = 0; slot < steps.length; slot++) {
             out.writeInt(steps[slot] == NONE ? NONE : steps[slot] - slot);
         }
@@ -117,7 +124,7 @@ final class TrafficSeries {
         out.write(sketches);
     }
 
-    /** Reads what {@link #write} wrote. */
+    /** Restores the state saved by {@link #write}. */
     void read(DataInputStream in) throws IOException {
         current = in.readInt();
         for (int slot = 0; slot < samples.length; slot++) {
@@ -131,7 +138,8 @@ final class TrafficSeries {
             means[i] = in.readFloat();
         }
         in.readFully(sketches);
-        // Each request is in about ten samples, and a sketch adds a thousand for each unit of weight.
+        // Rebuild the current step's latency distribution from the saved sketch. Each request should count ten times,
+        // as it roughly does in live sampling. addTo() multiplies the weight by 1,000, so pass requests / 100.
         double requests = (double) means[slot(current) * FIELDS.size()]
                 * samples[slot(current)]
                 * HistorySpan.QUARTER.stepSeconds();

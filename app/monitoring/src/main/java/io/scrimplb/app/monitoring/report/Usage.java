@@ -4,16 +4,16 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 
 /**
- * What an application has served in some time, and for how long it was available. Exact counts.
+ * Exact traffic counts and availability of an application over a period.
  *
- * @param upSeconds time in which it had an endpoint for requests
- * @param downSeconds time in which it had none, or in which the only load balancer did not run
+ * @param upSeconds the time during which the application had a usable endpoint
+ * @param downSeconds the time during which it had none, or the only load balancer was not running
  */
 record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSeconds, long downSeconds) {
     static final Usage NONE = new Usage(0, 0, 0, 0, 0, 0);
     static final int FIELDS = 6;
 
-    /** Shows one second of a week. */
+    /** The resolution of the availability figure, which is enough to show one second of downtime in a week. */
     private static final long AVAILABILITY_PRECISION = 1_000_000;
 
     static Usage of(ApplicationCounters counters) {
@@ -44,7 +44,7 @@ record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSec
                 downSeconds + other.downSeconds);
     }
 
-    /** The traffic since an earlier reading of the same counters. */
+    /** Returns the traffic since an earlier reading of the same counters. */
     Usage since(Usage before) {
         return new Usage(
                 requests - before.requests,
@@ -55,7 +55,10 @@ record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSec
                 0);
     }
 
-    /** Adds what another load balancer has seen in the same time. The application was available for as long as the better one saw it so. */
+    /**
+     * Combines this with another load balancer's usage for the same period. Traffic is summed, and the greater of the
+     * two uptimes is used.
+     */
     Usage beside(Usage other) {
         long up = Math.max(upSeconds, other.upSeconds);
         long known = Math.max(upSeconds + downSeconds, other.upSeconds + other.downSeconds);
@@ -68,7 +71,7 @@ record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSec
                 known - up);
     }
 
-    /** Writes the figures for a client. The availability is rounded down, so that 1 means always. */
+    /** Writes the figures for an API response. Availability is rounded down, so that 1 means no downtime at all. */
     ObjectNode writeTo(ObjectNode entry) {
         entry.put("requests", requests)
                 .put("errors", errors)

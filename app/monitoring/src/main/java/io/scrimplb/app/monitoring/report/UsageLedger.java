@@ -21,20 +21,30 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests, bytes and availability of every application in the last 30 days, as this load balancer has seen them. Durations are measured
- * with the steady clock; the time of day only says to which step they belong. Thread-safe.
+ * Records the requests, bytes and availability of every application over the last 30 days, as seen by this load
+ * balancer. Durations are measured with the monotonic clock, and the wall clock only determines the step to which they
+ * belong. Thread-safe.
  */
 final class UsageLedger {
-    /** The name of all traffic. Its availability is the mean of the applications. */
+    /**
+     * The pseudo application name under which the total traffic is recorded. The availability recorded under this name
+     * is the mean over all applications.
+     */
     static final String TOTAL = "";
 
-    /** Most applications with an account, present and gone. One takes 0.7 kB while it is idle, and 2 kB if it is always busy. */
+    /**
+     * Maximum number of applications whose usage is recorded, including removed applications. Each takes 0.7 kB when
+     * idle and 2 kB when always busy.
+     */
     static final int MAX_ACCOUNTS = 20_000;
 
-    /** A small heap has fewer, but more than the applications that fit into it. */
+    /**
+     * The heap size divided by this value limits how many applications have their usage recorded. The limit is
+     * generous: a load balancer could not serve that many applications with the same heap.
+     */
     private static final int HEAP_BYTES_PER_ACCOUNT = 20_000;
 
-    /** A process that has not looked for so long has served nobody either. */
+    /** A gap this long between observations means that the process was stalled and served no clients. */
     private static final long STALL_SECONDS = 60;
 
     private static final long MILLIS = 1_000;
@@ -43,14 +53,14 @@ final class UsageLedger {
             Duration.ofDays(HistorySpan.MONTH.usageSteps()).toSeconds();
     private static final List<HistorySpan> SPANS = List.of(HistorySpan.values());
 
-    /** The tenant of an application that has had requests before it was in a status. */
+    /** The placeholder tenant of an application that has received requests but has not yet appeared in a status. */
     private static final String UNKNOWN_TENANT = "?";
 
-    /** These leave an endpoint in use if there is no other one. */
+    /** Endpoint states in which an endpoint is still used if there is no alternative. */
     private static final Set<EndpointFact> DOUBTS =
             Set.of(EndpointFact.UNCHECKED, EndpointFact.SUSPECTED, EndpointFact.LEAVING);
 
-    /** Files have the ordinal. */
+    /** An application's availability state. Do not reorder the constants, because files store their ordinals. */
     private enum State {
         UP,
         DOWN,
@@ -60,7 +70,7 @@ final class UsageLedger {
     private static final class Account {
         private final byte[][] series = new byte[SPANS.size()][];
 
-        /** What the series lack of the present step. */
+        /** Usage in the current step that has not yet been added to the series. */
         private Usage open = Usage.NONE;
 
         private String tenant = UNKNOWN_TENANT;
@@ -77,7 +87,10 @@ final class UsageLedger {
     private final UsageSeries unpacked = new UsageSeries();
     private Map<String, Account> accounts = new HashMap<>();
 
-    /** A moment in the shortest step to which the open usage belongs. Each longer step consists of whole shorter ones. */
+    /**
+     * A timestamp within the time step whose usage is currently being collected in {@code Account.open}. The step is
+     * that of the shortest history span.
+     */
     private long openMillis;
 
     /** When the availability was last counted; 0 for never. */
@@ -85,10 +98,12 @@ final class UsageLedger {
 
     private @Nullable Long observedNanos;
 
-    /** Whether no other load balancer could serve the clients then. */
+    /** Whether this was the only load balancer at the last observation. */
     private boolean alone;
 
-    /** The time before this run that was counted as an outage. */
+    /**
+     * The gap between the previous process and this one is recorded as downtime. This is the start of that downtime.
+     */
     private long outageFrom;
 
     private long outageTo;
@@ -136,10 +151,10 @@ final class UsageLedger {
     }
 
     /**
-     * Counts the time since the last call for the availability.
+     * Adds the time since the last call to each application's uptime or downtime.
      *
-     * @param closed names of the applications in maintenance
-     * @param nowNanos as {@link System#nanoTime()}
+     * @param closed tests whether an application is in maintenance
+     * @param nowNanos the current {@link System#nanoTime()}
      */
     synchronized void observe(AdminStatus status, Predicate<String> closed, long nowMillis, long nowNanos) {
         moveTo(nowMillis);
@@ -162,8 +177,8 @@ final class UsageLedger {
         for (Account account : accounts.values()) {
             if (account != total && !present.contains(account)) {
                 account.absentSeconds += seconds;
-                // One that had lost its endpoints before it was forgotten is still down. Others were removed on
-                // purpose.
+                // An application that was down when it disappeared keeps accumulating downtime. Otherwise, assume that
+                // it was removed on purpose, and stop counting its availability.
                 account.state = account.state == State.DOWN ? State.DOWN : State.UNCOUNTED;
             }
             if (account.state != State.UNCOUNTED) {
@@ -186,7 +201,10 @@ final class UsageLedger {
         return false;
     }
 
-    /** The seconds for which this process has served since the last observation. Counts the other time as an outage. */
+    /**
+     * Returns the number of seconds that this process has been serving since the last observation. Any other elapsed
+     * time counts as an outage if this is the only load balancer.
+     */
     private long elapse(long nowMillis, long nowNanos) {
         Long before = observedNanos;
         long seconds = before == null ? 0 : Math.round((double) (nowNanos - before) / NANOS);
@@ -197,7 +215,8 @@ final class UsageLedger {
             outageEndNanos = nowNanos;
             outage(outageFrom, outageTo, 1);
         } else if (outageTo > Math.max(outageFrom, nowMillis + STALL_SECONDS * MILLIS)) {
-            // The clock was ahead at the start, so the outage was shorter.
+            // Correct the downtime recorded for the last restart. The clock was ahead at startup and has since been set
+            // back, so too much downtime was recorded.
             long end = Math.max(outageFrom, nowMillis - TimeUnit.NANOSECONDS.toMillis(nowNanos - outageEndNanos));
             outage(end, outageTo, -1);
             outageTo = end;
@@ -208,7 +227,7 @@ final class UsageLedger {
         return seconds > STALL_SECONDS ? 0 : seconds;
     }
 
-    /** @param sign -1 takes an outage back */
+    /** @param sign 1 to add the outage, or -1 to subtract it again */
     private void outage(long fromMillis, long toMillis, int sign) {
         int affected = 0;
         for (Account account : accounts.values()) {
@@ -237,7 +256,9 @@ final class UsageLedger {
         }
     }
 
-    /** The process before this one has served the clients until now, so there was no outage. */
+    /**
+     * Records that the previous process has been serving until now, so that the restart does not count as an outage.
+     */
     synchronized void takesOver() {
         alone = false;
     }
@@ -248,7 +269,11 @@ final class UsageLedger {
         }
     }
 
-    /** The operator's come first, then those that exist, then those of the tenants with the fewest accounts. */
+    /**
+     * Returns the application names, starting with those whose usage records are most worth keeping. The operator's
+     * applications rank above tenants' applications. Ties favor applications that still exist, and then tenants with
+     * fewer applications.
+     */
     private List<String> byImportance() {
         Map<String, Integer> counts = new HashMap<>();
         accounts.values().forEach(account -> counts.merge(account.tenant, 1, Integer::sum));
@@ -269,7 +294,7 @@ final class UsageLedger {
         return account != null && account.tenant.isEmpty();
     }
 
-    /** The steps of a span up to now, the oldest first. Null for those of which nothing is known. */
+    /** Returns the usage in each step of a span up to now, oldest first. Steps without data are null. */
     synchronized List<@Nullable Usage> read(String name, HistorySpan span, long nowMillis) {
         Account account = accounts.get(name);
         unpacked.unpack(account == null ? UsageSeries.EMPTY : account.series[span.ordinal()]);
@@ -283,13 +308,16 @@ final class UsageLedger {
         return steps;
     }
 
-    /** When the application last had a request, in milliseconds since the epoch; 0 for never. */
+    /** Returns the time of the application's last request in milliseconds since the epoch, or 0 if it has had none. */
     synchronized long lastRequestMillis(String application) {
         Account account = accounts.get(application);
         return account == null ? 0 : account.requestMillis;
     }
 
-    /** Writes the days of all accounts before the shorter steps, and important accounts first, until the file is full. */
+    /**
+     * Writes the usage records until the file is full. The daily figures of all applications are written before any
+     * finer-grained figures, and the most important applications come first.
+     */
     synchronized void write(HistoryFile.Output out) throws IOException {
         accounts.values().forEach(this::settle);
         out.writeLong(observedMillis);
@@ -315,7 +343,7 @@ final class UsageLedger {
         }
     }
 
-    /** Reads what {@link #write} wrote, in place of what it has. Changes nothing if that fails. */
+    /** Replaces the current state with the data saved by {@link #write}. The state is unchanged if reading fails. */
     synchronized void read(HistoryFile.Input in) throws IOException {
         long savedMillis = in.readLong();
         boolean wasAlone = in.readBoolean();

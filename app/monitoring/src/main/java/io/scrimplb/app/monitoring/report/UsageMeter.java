@@ -8,12 +8,15 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** Reads what the applications have served since the last reading. Not thread-safe. */
+/** Computes each application's usage since the previous reading of the traffic counters. Not thread-safe. */
 final class UsageMeter {
-    /** Connections of a removed application may go on. Its counters are read until they have stood still this often: for an hour. */
+    /**
+     * Number of readings without a change (one hour's worth) after which a removed application's counters are dropped.
+     * They are kept that long because connections may stay open after the removal.
+     */
     private static final int LINGER_READINGS = 900;
 
-    /** Counters of removed applications that are kept so. */
+    /** Maximum number of removed applications whose counters are still read. */
     private static final int MAX_LINGERING = 256;
 
     private static final class Reading {
@@ -30,14 +33,17 @@ final class UsageMeter {
         this.traffic = traffic;
     }
 
-    /** The applications that have ever had a request, as of the last reading. */
+    /** Returns the applications that had received any request as of the last reading. */
     Set<String> used() {
         Set<String> names = new HashSet<>();
         readings.keySet().forEach(counters -> names.add(counters.application()));
         return names;
     }
 
-    /** By application, with {@link RequestCounters#NO_APPLICATION} for requests without one. Those that have served nothing are missing. */
+    /**
+     * Returns the usage since the last call, keyed by application and omitting idle applications. Requests without an
+     * application use the key {@link RequestCounters#NO_APPLICATION}.
+     */
     Map<String, Usage> take() {
         round++;
         for (ApplicationCounters counters : traffic.applications()) {

@@ -22,14 +22,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts {@link FleetPart#OVERVIEW} and {@link FleetPart#USAGE}: what this load balancer answers, and how the answers of all are merged. Counts are
- * added step by step. Thread-safe.
+ * Builds this load balancer's responses for {@link FleetPart#OVERVIEW} and {@link FleetPart#USAGE}, and merges the
+ * responses of all load balancers by summing each step. Thread-safe.
  */
 final class UsageReports {
-    /** Endpoints of an application in a list of applications. */
+    /** Maximum number of endpoints per application in an application list. */
     static final int MAX_ENDPOINTS = 10;
 
-    /** Only between load balancers: for each step the numbers of its {@link Usage}, or null. */
+    /**
+     * A JSON field used only between load balancers. It holds each step's {@link Usage} values, or null for a step
+     * without data.
+     */
     private static final String STEPS = "steps";
 
     private static final String LAST_REQUEST = "last-request";
@@ -45,7 +48,7 @@ final class UsageReports {
         this.events = events;
     }
 
-    /** One entry for all traffic, and then one for each application. */
+    /** Returns an entry for the total traffic, followed by an entry for each requested application. */
     ArrayNode overview(OverviewQuery query) {
         Set<String> names = Set.copyOf(query.names());
         Stream<ApplicationEntry> applications = query.whole()
@@ -95,7 +98,10 @@ final class UsageReports {
         }
     }
 
-    /** The steps of several load balancers together. Null for those that none of them knows. */
+    /**
+     * Combines the usage reported by several load balancers into one value per time step. An element is null if no load
+     * balancer has data for that step.
+     */
     private static @Nullable Usage[] mergeSteps(List<JsonNode> entries, HistorySpan span) {
         @Nullable Usage[] merged = new Usage[span.usageSteps()];
         long[] numbers = new long[Usage.FIELDS];
@@ -127,7 +133,10 @@ final class UsageReports {
                 .map(Instant::toString);
     }
 
-    /** @param list gets an entry with {@code totals} and {@code changed}, and then the applications by name */
+    /**
+     * @param list receives an entry with {@code totals} and {@code changed}, followed by the applications sorted by
+     *     name
+     */
     static void mergeOverview(OverviewQuery query, Map<String, ArrayNode> byName, ArrayNode list) {
         List<JsonNode> summaries = new ArrayList<>();
         Map<String, List<JsonNode>> reports = new HashMap<>();
@@ -158,7 +167,7 @@ final class UsageReports {
         latest(summaries, CHANGED).ifPresent(time -> all.put(CHANGED, time));
     }
 
-    /** @param list gets the days, the oldest first */
+    /** @param list receives one entry per day, oldest first */
     void mergeDays(Map<String, ArrayNode> byName, ArrayNode list) {
         @Nullable
         Usage[] days = mergeSteps(

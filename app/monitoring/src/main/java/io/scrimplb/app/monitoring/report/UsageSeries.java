@@ -4,20 +4,23 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Usage} of one application in the steps of one {@link HistorySpan}. It is kept packed, in about 4 bytes for an idle step and 20 for a
- * busy one; an instance unpacks one series at a time. Steps are numbers that count from the epoch, in any order, so a clock that jumps overwrites nothing.
- * Not thread-safe.
+ * A reusable buffer for unpacking and updating an application's {@link Usage} over one {@link HistorySpan}. A packed
+ * series takes about 4 bytes per idle step and 20 per busy step. Steps are numbered from the epoch and stored in any
+ * order, so a clock jump overwrites nothing. Not thread-safe.
  */
 final class UsageSeries {
     static final byte[] EMPTY = {};
 
-    /** Room for the steps of a span, and as many again from a wrong clock. */
+    /**
+     * Maximum number of stored time steps. This is about twice what a history needs, which leaves room for steps
+     * recorded while the system clock was wrong.
+     */
     private static final int MAX_STEPS = 64;
 
-    /** Steps beyond those of the span that are kept, so that a wrong clock does not push out others at once. */
+    /** Number of steps kept beyond the span's length, so that a wrong clock does not immediately evict valid steps. */
     private static final int SPARE_STEPS = 2;
 
-    /** A number takes ten bytes at most. */
+    /** Maximum size of a packed series. Each number takes at most ten bytes. */
     static final int MAX_BYTES = MAX_STEPS * (1 + 10 * (1 + Usage.FIELDS));
 
     private final long[] steps = new long[MAX_STEPS];
@@ -25,10 +28,10 @@ final class UsageSeries {
     private final byte[] packing = new byte[MAX_BYTES];
     private int size;
 
-    /** The position in the bytes that are read or written. A {@code ByteBuffer} takes several times as long. */
+    /** The current offset in the packed bytes. Using a {@code ByteBuffer} would be several times slower. */
     private int position;
 
-    /** @throws RuntimeException if {@link #pack} has not made the bytes */
+    /** @throws RuntimeException if the bytes were not produced by {@link #pack} */
     UsageSeries unpack(byte[] packed) {
         long step = 0;
         position = 0;
@@ -43,7 +46,10 @@ final class UsageSeries {
         return this;
     }
 
-    /** Each step has the bits in which it differs from the one before, a byte that says which values are not 0, and these. */
+    /**
+     * Packs the series. Each step is encoded as its number XORed with the previous step's number, a bitmask of the
+     * nonzero values, and those values.
+     */
     byte[] pack() {
         position = 0;
         for (int i = 0; i < size; i++) {
@@ -62,7 +68,7 @@ final class UsageSeries {
         return Arrays.copyOf(packing, position);
     }
 
-    /** Seven bits in each byte; the highest bit says that more follow. */
+    /** Writes a varint with seven bits per byte. The high bit indicates that more bytes follow. */
     private void put(long number) {
         long rest = number;
         while ((rest & ~0x7fL) != 0) {
@@ -83,7 +89,7 @@ final class UsageSeries {
         }
     }
 
-    /** Null if nothing is known of the step. */
+    /** Returns the usage in a step, or null if there is no data for it. */
     @Nullable
     Usage at(long step) {
         int index = indexOf(step);
@@ -116,9 +122,10 @@ final class UsageSeries {
     }
 
     /**
-     * Adds to the present step. A new one makes room by removing two steps at most, so the series loses little while a clock is wrong.
+     * Adds usage to the current time step. Starting a new step evicts at most two old steps, even if all stored steps
+     * appear to have expired. A system clock that is temporarily wrong therefore destroys little history.
      *
-     * @param length steps of the span
+     * @param length the number of steps in the span
      */
     UsageSeries advance(long step, Usage usage, int length) {
         if (indexOf(step) < 0) {

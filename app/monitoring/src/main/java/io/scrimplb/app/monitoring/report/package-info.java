@@ -1,11 +1,13 @@
 /**
- * What all load balancers of a cluster know together. {@link FleetView} is the entry: it asks the others with a {@link FleetRequest}
- * and merges their answers with the own one from {@link LocalReport}. Nothing is sent or measured while nobody asks.
+ * Builds cluster-wide reports from the state of all load balancers. The entry point is {@link FleetView}. It sends a
+ * {@link FleetRequest} to the other load balancers, and merges their responses with the local data from {@link
+ * LocalReport}. These reports are computed and exchanged only on demand.
  *
- * <p>{@link TrafficHistory} keeps charts and the {@link UsageLedger} of 30 days, and {@link SavedHistory} their files. {@link Overview} makes the
- * first page of the console.
+ * <p>{@link TrafficHistory} keeps 30 days of charts and the {@link UsageLedger}, and {@link SavedHistory} saves both to
+ * disk. {@link Overview} builds the data for the console's first page.
  *
- * <p>{@link EventLog} keeps what has changed lately. Each load balancer keeps its own, and {@link FleetView} merges them, too.
+ * <p>Each load balancer records recent changes in its own {@link EventLog}, and {@link FleetView} merges these logs
+ * too.
  */
 @NullMarked
 package io.scrimplb.app.monitoring.report;

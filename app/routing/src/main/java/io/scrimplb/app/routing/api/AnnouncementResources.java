@@ -41,7 +41,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Announcements of servers without a backend process: {@code /api/v1/announcements}. Thread-safe. */
+/**
+ * Implements {@code /api/v1/announcements}, which lets a server announce applications without running a backend
+ * process. Thread-safe.
+ */
 public final class AnnouncementResources {
     private static final String ALL = "/api/v1/announcements";
     private static final String ONE = ALL + "/{name}";
@@ -50,14 +53,14 @@ public final class AnnouncementResources {
     private static final ScalarType<Duration> LENGTH =
             ScalarTypes.duration(LeaseService.MIN_LENGTH, LeaseService.MAX_LENGTH);
 
-    /** Long enough for an attempt to connect to the endpoint. */
+    /** Timeout for lease operations, long enough to cover a connection attempt to the endpoint. */
     private static final long WAIT_SECONDS = 8;
 
     private final LeaseService leases;
     private final Supplier<List<ListenerStatus>> listeners;
     private final JsonTrees mapper = new JsonTrees();
 
-    /** @param listeners the present listeners */
+    /** @param listeners supplies the current listeners */
     public AnnouncementResources(LeaseService leases, Supplier<List<ListenerStatus>> listeners) {
         this.leases = leases;
         this.listeners = listeners;
@@ -110,19 +113,25 @@ public final class AnnouncementResources {
         }
     }
 
-    /** Adds who has not stored a change, if anybody. */
+    /** Appends a note to the message if any load balancer has not stored the change. */
     private static String withMissing(String message, Replication replication) {
         return replication.missing().isEmpty() && !replication.isProvisional()
                 ? message
                 : message + "; " + replication.message();
     }
 
-    /** One at a time, since the largest body takes 2 MB while it is checked. */
+    /**
+     * Parses the request body. Validating the largest allowed body takes 2 MB of memory, so the method is synchronized
+     * to parse only one body at a time.
+     */
     private synchronized AnnouncementRequest read(AdminRequest request) throws ConfigException {
         return AnnouncementRequest.read(request.variable("name"), request.text());
     }
 
-    /** Otherwise a token for one server could announce another one, or take its place. */
+    /**
+     * Rejects an address that is neither the client's own nor allowed by its token. Otherwise, a token for one server
+     * could be used to announce or replace another server.
+     */
     private static void checkAddress(InetAddress address, InetAddress client, Claims claims)
             throws RequestRefusedException {
         if (!address.equals(client) && !claims.allowsAddress(address)) {
@@ -187,12 +196,12 @@ public final class AnnouncementResources {
     }
 
     private Reply json(int status, ObjectNode json) throws IOException {
-        // With a line end, for terminals.
+        // End with a newline for display in a terminal.
         String text = json.toPrettyString() + "\n";
         return Reply.json(status, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** @return whether clients can reach it */
+    /** Writes a lease to {@code json} and returns whether clients can reach its endpoint. */
     private boolean write(LeaseView lease, ObjectNode json) {
         List<ServedRoute> routes = ServedRoute.of(lease.routes(), listeners.get());
         List<String> problems = new ArrayList<>(lease.problems());
@@ -203,7 +212,8 @@ public final class AnnouncementResources {
                 .forEach(problems::add);
         List<String> urls =
                 routes.stream().filter(ServedRoute::open).map(ServedRoute::url).toList();
-        // Nothing checks a UDP port.
+        // A TCP application must have answered a probe. A UDP application is assumed to answer, because UDP ports are
+        // not probed.
         boolean answers = lease.failure().isEmpty()
                 && (lease.answered().isPresent()
                         || !lease.application().protocol().usesTcp());
@@ -242,7 +252,7 @@ public final class AnnouncementResources {
         }
     }
 
-    /** IPv6 addresses may have the zone of the interface, which means nothing elsewhere. */
+    /** Removes the zone ID from an IPv6 address, because a zone ID is meaningless on other machines. */
     private static InetAddress withoutZone(InetAddress address) throws IOException {
         return InetAddress.getByAddress(address.getAddress());
     }

@@ -29,7 +29,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** {@code /api/v1/effective-config} and {@code /api/v1/definitions}: the values and applications in use, and where each comes from. Thread-safe. */
+/**
+ * Implements {@code /api/v1/effective-config} and {@code /api/v1/definitions}, which list the settings and applications
+ * in use and where each is defined. Thread-safe.
+ */
 public final class EffectiveConfigResources {
     public static final String PATH = "/api/v1/effective-config";
     public static final String DEFINITIONS = "/api/v1/definitions";
@@ -41,11 +44,14 @@ public final class EffectiveConfigResources {
      */
     public record Definition(String name, List<String> routes, List<String> targets, List<Place> definedIn) {}
 
-    /** @param place a file, a container, a document, a lease, or another machine with its file or container */
+    /**
+     * @param place names the file, container, document or lease that defines the application. For a definition on
+     *     another machine, it names both the machine and the file or container
+     */
     public record Place(Kind kind, String place) {
         /** Tells a client how the definition can be changed. */
         public enum Kind {
-            /** By the process that answers, or in its configuration file. */
+            /** Defined by the responding process or in its configuration file. */
             LOCAL,
             DOCUMENT,
             MACHINE,
@@ -56,7 +62,7 @@ public final class EffectiveConfigResources {
     /** The definitions of all applications, by name. */
     public record Definitions(List<Definition> applications) {}
 
-    /** The number of routes, and of endpoints, that a definition lists. */
+    /** Maximum number of routes, and of endpoints, listed in a definition. */
     private static final int MAX_LISTED = 20;
 
     private static final JsonFactory JSON = new JsonFactory();
@@ -78,9 +84,9 @@ public final class EffectiveConfigResources {
     }
 
     /**
-     * @param loaded the configuration file with environment and flags
-     * @param shared what operators changed at the admin address
-     * @param own where an application of this process is defined, by its name
+     * @param loaded the configuration from the file, the environment and the flags
+     * @param shared the configuration that operators have set through the admin API
+     * @param own returns where the named application of this process is defined
      */
     public static List<Resource> of(
             Supplier<LoadedConfig> loaded,

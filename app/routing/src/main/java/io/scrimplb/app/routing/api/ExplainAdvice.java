@@ -21,12 +21,15 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Adds what the proxy does not know to its explanations: misspelt hosts, problems of applications, and DNS. Thread-safe. */
+/**
+ * Supplements the proxy's explanation of a request with hints about misspelled host names, known application problems
+ * and missing DNS records. Thread-safe.
+ */
 final class ExplainAdvice {
-    /** Time for the name servers. A slow one must not keep the user waiting. */
+    /** DNS timeout, which is short so that a slow name server does not keep the user waiting. */
     private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(1);
 
-    /** Lookups at the same time. A name server that does not answer holds a thread for 10 s and more. */
+    /** Maximum number of concurrent lookups. An unresponsive name server blocks a thread for 10 s or more. */
     private static final int MAX_LOOKUPS = 8;
 
     private static final int MAX_PROBLEMS = 5;
@@ -40,7 +43,7 @@ final class ExplainAdvice {
         this.lookup = lookup;
     }
 
-    /** Full sentences, each with its remedy. */
+    /** Returns hints about the request as complete sentences, each with a suggested fix. */
     List<String> about(HypotheticalRequest request, Explanation explained) {
         List<String> advice = new ArrayList<>();
         AdminStatus now = status.get();
@@ -63,7 +66,10 @@ final class ExplainAdvice {
         return advice;
     }
 
-    /** Returns whether the name occurs in the subject or in an argument, which may be a list or a route. */
+    /**
+     * Returns whether the name occurs as a whole word in the problem's subject or arguments. The values are split into
+     * words because an argument may be a list or a route.
+     */
     private static boolean mentions(Problem problem, String name) {
         return Stream.concat(Stream.of(problem.subject().name()), problem.arguments().values().stream())
                         .flatMap(value -> Stream.of(value.split("[^A-Za-z0-9._*-]+")))
@@ -94,7 +100,7 @@ final class ExplainAdvice {
         } catch (UnknownHostException e) {
             return true;
         } catch (IOException e) {
-            // Not known.
+            // A failure such as a timeout does not prove that the host name is unknown.
             return false;
         }
     }

@@ -27,9 +27,9 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
     private static final double THOUSAND = 1000;
 
     /**
-     * @param steps at least one
-     * @param advice is added to the advice of the steps
-     * @param labels returns what people call the endpoint at an address
+     * @param steps the explanation of each request; must not be empty
+     * @param advice hints to append to the hints from the steps
+     * @param labels maps an endpoint's address to its display name
      */
     static ExplainReport of(List<Explanation> steps, List<String> advice, UnaryOperator<String> labels) {
         Stream<String> adviceOfSteps = steps.stream().flatMap(step -> step.advice().stream());
@@ -75,7 +75,7 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
         }
     }
 
-    /** What a filter is configured for. */
+    /** The level at which a filter is configured. */
     public enum Owner {
         LISTENER,
         APPLICATION
@@ -99,9 +99,10 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
     }
 
     /**
-     * @param target the directory or socket that is served at the address, or else the address
-     * @param rating the value by which the policy compares endpoints, under the name of its measure; at most one entry
-     * @param share of the requests, from 0 to 1
+     * @param target the directory or socket served at the address, or the address itself if there is neither
+     * @param rating the value by which the policy compares endpoints, keyed by the name of the metric; at most one
+     *     entry
+     * @param share the fraction of requests that the endpoint receives, from 0 to 1
      */
     public record Endpoint(
             String address,

@@ -17,9 +17,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** {@code /api/v1/explain}: what would happen to a request, and why. Thread-safe. */
+/** Implements {@code /api/v1/explain}, which reports how a request would be handled and why. Thread-safe. */
 public final class ExplainResource {
-    /** Redirects to follow. One leads to https; more would go in circles. */
+    /** Maximum number of redirects to follow. One redirect to HTTPS is normal, but a longer chain would be a loop. */
     private static final int MAX_REDIRECTS = 2;
 
     private final Function<HypotheticalRequest, Explanation> proxy;
@@ -28,8 +28,8 @@ public final class ExplainResource {
 
     /**
      * @param proxy explains a request
-     * @param status of this load balancer
-     * @param labels returns what people call the endpoint at an address
+     * @param status supplies the status of this load balancer
+     * @param labels maps an endpoint's address to its display name
      */
     public ExplainResource(
             Function<HypotheticalRequest, Explanation> proxy,
@@ -75,7 +75,10 @@ public final class ExplainResource {
         return Reply.json(200, report);
     }
 
-    /** One at a time, because it may take some ten milliseconds of computing, and never more than one core from the proxy. */
+    /**
+     * Explains a request, which can take tens of milliseconds of CPU time. Synchronized so that explanations never take
+     * more than one core away from the proxy.
+     */
     private synchronized Explanation explain(HypotheticalRequest request) {
         return proxy.apply(request);
     }

@@ -18,7 +18,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What operators can decide about the versions of an application: {@code POST /api/v1/applications/NAME/ACTION?version=…}. Thread-safe. */
+/**
+ * Implements {@code POST /api/v1/applications/NAME/ACTION?version=…}, which lets operators control the rollout of an
+ * application's versions. Thread-safe.
+ */
 public final class RolloutResources {
     private static final int WAIT_SECONDS = 10;
 

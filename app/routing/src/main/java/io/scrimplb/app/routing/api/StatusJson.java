@@ -34,8 +34,9 @@ public final class StatusJson {
     private static final double MILLIS_PER_SECOND = 1e3;
 
     /**
-     * @param trust how the member authenticated: {@code none}, {@code secret} or {@code token}; null if that is not known
-     * @param claims the limits of its token
+     * @param trust how the member authenticated: {@code none}, {@code secret} or {@code token}; null if that is not
+     *     known
+     * @param claims the restrictions imposed by the member's join token
      */
     private record Member(
             @JsonUnwrapped MemberEntry entry,
@@ -61,7 +62,7 @@ public final class StatusJson {
 
     private StatusJson() {}
 
-    /** The page of a process. */
+    /** Returns a writer for the status page of a process. */
     public static AdminSources.PageWriter of(Supplier<AdminStatus> status) {
         StatusJson json = new StatusJson();
         return out -> json.write(status.get(), out);

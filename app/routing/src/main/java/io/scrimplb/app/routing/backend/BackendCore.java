@@ -33,24 +33,25 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every backend has: the cluster, the configuration and the admin address. Each feature module takes what it needs from here and adds
- * its own features, and then {@link #assemble} is called.
+ * Holds the components common to all backends: cluster membership, the configuration and the admin server. Each feature
+ * module gets its dependencies from here and adds its own features, after which {@link #assemble} is called.
  *
- * <p>The methods that add or set something are only for the thread that creates the backend. The others are thread-safe.
+ * <p>Methods that add or set a component must be called on the thread that creates the backend. All other methods are
+ * thread-safe.
  */
 public final class BackendCore {
     /** The applications that the backend offers. Exactly one module provides them. Thread-safe. */
     public interface Applications {
-        /** What the backend currently announces. */
+        /** Returns the backend's current announcement. */
         Announcement announcement();
 
-        /** The addresses at which an application may listen. */
+        /** Returns the addresses at which an application may be listening. */
         List<InetSocketAddress> addressesOf(Application application);
 
-        /** Applies the applications of a configuration that was read again. */
+        /** Applies the application definitions from a reloaded configuration. */
         void reload(LoadedConfig fresh);
 
-        /** Whether all requests finished in time when the backend left. */
+        /** Returns whether all requests finished in time when the backend left the cluster. */
         boolean isDrained();
 
         /** Adds the threads that the watchdog should observe, by name. */
@@ -74,9 +75,9 @@ public final class BackendCore {
     private @Nullable Applications applications;
 
     /**
-     * Starts nothing.
+     * Creates the components without starting them.
      *
-     * @param state the state directory; empty if the backend has none
+     * @param state the state directory, or empty if the backend has none
      */
     public BackendCore(
             LoadedConfig loaded,
@@ -93,12 +94,13 @@ public final class BackendCore {
         this.cluster = new BackendMembership(loaded, identity, context.metrics());
         this.status = new BackendStatus(
                 () -> applications().announcement(), settings.secured(), ClusterSetup.claims(settings));
-        // A backend does not learn which tokens are revoked, so it lets them only read.
+        // Grant API tokens only read access. Backends are not told about revocations, so a revoked token may still be
+        // accepted here.
         this.admin = new AdminAddress(
                 loaded, Role.BACKEND, state, ApiTokens.readOnly(identity::acceptedApiTokenKeys), this::adminSources);
 
         opening.last(cluster);
-        // The cluster is joined in the background while the start goes on.
+        // The backend joins the cluster in the background while startup continues.
         starting.last(cluster, Features.OTHERS);
         leaving.last(Features.OTHERS, cluster);
     }
@@ -140,37 +142,37 @@ public final class BackendCore {
         return watch.reload(applications()::reload);
     }
 
-    /** Available after all modules have added their features. */
+    /** Returns the backend's applications. Available after all modules have added their features. */
     public Applications applications() {
         return Objects.requireNonNull(applications, "this build has no module that announces applications");
     }
 
-    /** Available after the features have started. */
+    /** Returns the backend's status. Available after the features have started. */
     public AdminStatus status() {
         return status.adminStatus(cluster.joined().view(), context.problems());
     }
 
-    /** The configuration with which the backend has started. */
+    /** Returns the configuration that was loaded at startup. */
     public LoadedConfig loaded() {
         return loaded;
     }
 
-    /** The state directory; empty if the backend has none. */
+    /** Returns the state directory, or empty if the backend has none. */
     public Optional<Path> state() {
         return state;
     }
 
-    /** The backend's files in the state directory. */
+    /** Returns the backend's files in the state directory. */
     public Optional<SavedStates> files() {
         return files;
     }
 
-    /** Creates the servers for applications that consist of a directory. */
+    /** Returns the provider of file servers for applications that serve a directory. */
     public DirectoryServers.Provider directories() {
         return directories;
     }
 
-    /** The connection to the cluster. It is listed in {@link #starting} and {@link #leaving}. */
+    /** Returns the cluster membership feature, which is listed in {@link #starting} and {@link #leaving}. */
     public BackendMembership cluster() {
         return cluster;
     }
@@ -179,7 +181,7 @@ public final class BackendCore {
         return admin;
     }
 
-    /** What the features register when they open. */
+    /** Returns the context with which features register when they open. */
     public FeatureContext context() {
         return context;
     }
@@ -189,12 +191,18 @@ public final class BackendCore {
         return starting;
     }
 
-    /** As {@link #starting}, for {@link Feature#leave}. */
+    /**
+     * Returns the order in which {@link Feature#leave} is called. Unlisted features are treated as in {@link
+     * #starting}.
+     */
     public FeatureOrder leaving() {
         return leaving;
     }
 
-    /** Only the first reason for not being ready is shown, because it explains the others. */
+    /**
+     * Returns the data sources for the admin server. Its readiness check reports only the first unmet condition,
+     * because the later ones are consequences of the first.
+     */
     private AdminSources adminSources() {
         return new AdminSources(
                 () -> context.notReady().stream().limit(1).toList(),

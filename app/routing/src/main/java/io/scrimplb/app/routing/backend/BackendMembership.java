@@ -27,7 +27,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** How a backend takes part in its cluster. It joins in the background, however long that takes. Thread-safe. */
+/** Manages a backend's cluster membership. The backend joins in the background, with no timeout. Thread-safe. */
 public final class BackendMembership implements Feature, MembershipEvents {
     private final LoadedConfig loaded;
     private final ClusterIdentity identity;
@@ -38,7 +38,7 @@ public final class BackendMembership implements Feature, MembershipEvents {
     private volatile Optional<Membership> membership = Optional.empty();
     private volatile Optional<AddressWatcher> addressWatcher = Optional.empty();
 
-    /** The members of the last view. Only for the cluster's thread. */
+    /** The members of the latest cluster view. Accessed only on the cluster thread. */
     private List<Member> members = List.of();
 
     BackendMembership(LoadedConfig loaded, ClusterIdentity identity, Metrics metrics) {
@@ -71,24 +71,25 @@ public final class BackendMembership implements Feature, MembershipEvents {
         ClusterMetrics.messages(metrics, joined::stats);
     }
 
-    /** Only after {@link #open}. */
+    /** Returns the known seeds. Must not be called before {@link #open}. */
     public KnownSeeds seeds() {
         return seeds.orElseThrow();
     }
 
-    /** Empty before {@link #start}. */
+    /** Returns the membership, or empty before {@link #start}. */
     public Optional<Membership> membership() {
         return membership;
     }
 
-    /** Only after {@link #start}. */
+    /** Returns the membership. Must not be called before {@link #start}. */
     public Membership joined() {
         return membership.orElseThrow();
     }
 
-    /** Passes on each new address of this host. Only after {@link #start}. */
+    /** Registers a callback for changes of this host's address. Must not be called before {@link #start}. */
     public void watchAddress(Consumer<InetAddress> moved) {
-        // Behind a tunnel, nobody needs this host's address.
+        // Watch for changes to this host's address, unless it always uses a tunnel. Load balancers do not need the
+        // address in that case.
         addressWatcher = ClusterAddress.search(loaded.config())
                 .filter(search -> loaded.config().tunnel() != TunnelMode.ON)
                 .map(search -> AddressWatcher.start(joined(), seeds(), search, moved));

@@ -31,7 +31,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The status that a backend's admin address shows. Thread-safe. */
+/** Builds the status reported by a backend's admin API. Thread-safe. */
 final class BackendStatus implements MembershipEvents {
 
     private final Supplier<Announcement> announcement;
@@ -39,14 +39,14 @@ final class BackendStatus implements MembershipEvents {
     private final Claims own;
     private final Instant start = Instant.now();
     private final Problems fromCluster = new Problems();
-    /** Why no load balancer is found; cleared when one is. */
+    /** Reasons why no load balancer has been found. Cleared once a load balancer appears. */
     private final Problems searching = new Problems();
 
     private final RefusalReports refusals = new RefusalReports();
 
     /**
      * @param secured whether the cluster has a secret
-     * @param own what this backend's certificate allows
+     * @param own the rights granted by this backend's certificate
      */
     BackendStatus(Supplier<Announcement> announcement, boolean secured, Claims own) {
         this.announcement = announcement;
@@ -59,7 +59,7 @@ final class BackendStatus implements MembershipEvents {
         fromCluster.report(ClusterProblems.toProblem(problem));
     }
 
-    /** Adds a reason why no load balancer is found. */
+    /** Records why this backend cannot find a load balancer. */
     @Override
     public void notFound(ClusterProblem problem) {
         searching.report(ClusterProblems.toProblem(problem));
@@ -126,7 +126,9 @@ final class BackendStatus implements MembershipEvents {
         return members;
     }
 
-    /** What a member's certificate allows; unknown for other backends. */
+    /**
+     * Returns the rights granted by a member's certificate, or null for other backends, whose rights are unknown here.
+     */
     private @Nullable Claims claims(Member member, boolean self) {
         if (self) {
             return own;
@@ -134,7 +136,10 @@ final class BackendStatus implements MembershipEvents {
         return member.role() == Role.LOAD_BALANCER ? Claims.UNLIMITED : null;
     }
 
-    /** Only a stopped one has an endpoint, which says so. */
+    /**
+     * Returns the status of an application. It lists no endpoints, except for a placeholder that marks a stopped
+     * application.
+     */
     private ApplicationStatus application(Application application, String self) {
         List<Route> routes = new ArrayList<>();
         int port = Objects.requireNonNullElse(application.listenPort(), Route.UNKNOWN_PORT);
@@ -142,7 +147,8 @@ final class BackendStatus implements MembershipEvents {
         if (application.protocol().takesWholePort()) {
             routes.add(Route.wholePort(port, !application.protocol().usesTcp()));
         } else {
-            // A backend shows its domains and paths as they were announced, even if TLS is passed through.
+            // Use HTTP routes even for TLS passthrough, so that the status shows the domains and paths exactly as
+            // announced.
             domains.forEach(domain ->
                     application.paths().forEach(path -> routes.add(new Route(Route.Kind.HTTP, port, domain, path))));
         }

@@ -1,6 +1,6 @@
 /**
- * What every backend has, whichever feature modules the program contains. The modules add their features to {@link
- * io.scrimplb.app.routing.backend.BackendCore}.
+ * The components common to all backends, regardless of which feature modules the build contains. The modules add their
+ * features to {@link io.scrimplb.app.routing.backend.BackendCore}.
  */
 @NullMarked
 package io.scrimplb.app.routing.backend;

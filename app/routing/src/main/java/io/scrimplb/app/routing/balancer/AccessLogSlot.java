@@ -6,7 +6,10 @@ import io.scrimplb.proxy.telemetry.RequestSeverity;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Stands in for the access log, because the proxy is created before the feature that keeps the log. Thread-safe. */
+/**
+ * Forwards to an access log that is set later, because the proxy is created before the feature that writes the log.
+ * Thread-safe.
+ */
 public final class AccessLogSlot implements AccessLog {
     private volatile AccessLog log = AccessLog.OFF;
 

@@ -48,15 +48,15 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The configuration that a load balancer uses: its file, and the documents that operators change for all load balancers. When one of them
- * changes, the control loop gets both. Thread-safe.
+ * The current configuration of a load balancer. It combines the local file with the shared documents that operators
+ * edit for all load balancers. When either changes, the combined result is passed to the control loop. Thread-safe.
  */
 public final class ActiveConfig implements ConfigurationRules, Feature {
     /** How long a reload waits until the proxy uses the new configuration. */
     private static final long RELOAD_SECONDS = 10;
 
     private final ListenDefaults listen;
-    /** From the start: the key {@code acme} cannot change without a restart. */
+    /** The TLS settings loaded at startup, retained because changing the {@code acme} key requires a restart. */
     private final TlsConfig startedTls;
 
     private final ControlLoop control;
@@ -64,25 +64,31 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private final Supplier<Set<InetSocketAddress>> ownAddresses;
     private final StaticBackends staticBackends;
     private final LocalApplications local;
-    /** Held while a policy is made and passed on, so that the latest one is the last one. */
+    /** Held while a policy is built and submitted, so that an older policy cannot overwrite a newer policy. */
     private final Object policyLock = new Object();
 
-    /** Held while a change is examined. That can take megabytes, and many requests may ask for it at once. */
+    /**
+     * Ensures that only one proposed configuration change is validated at a time. Each validation can use megabytes of
+     * memory, and many requests may arrive at once.
+     */
     private final Object candidateLock = new Object();
 
     private final ConfigurationWatch watch;
 
-    /** The outcome of passing the latest policy to the control loop. It is a Boolean, so that it keeps no status in memory. */
+    /**
+     * Completes when the control loop has applied the latest policy. The Boolean value has no meaning. It replaces the
+     * control loop's large result, which this future would otherwise keep in memory.
+     */
     private volatile CompletableFuture<Boolean> policyApplied = CompletableFuture.completedFuture(true);
 
-    /** The outcome of passing the latest static applications to the control loop. */
+    /** Completes when the control loop has applied the latest static applications. */
     private volatile CompletableFuture<Boolean> applicationsApplied = CompletableFuture.completedFuture(true);
 
     private volatile LoadedConfig loaded;
     private volatile Documents documents =
             new Documents(Configuration.EMPTY, SharedConfigReader.Result.EMPTY, List.of());
 
-    /** @param problems what {@code read} leaves out */
+    /** @param problems describes the invalid parts of the documents, which {@code read} omits */
     private record Documents(Configuration source, SharedConfigReader.Result read, List<Problem> problems) {
         SharedConfig config() {
             return read.config();
@@ -128,24 +134,24 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         certificateFiles.follow(ConfigMapper.files(loaded.config().loadBalancer()));
     }
 
-    /** Name of the listener that is always open; empty if this process serves no clients. */
+    /** Returns the name of the listener that is always open, or empty if this process serves no clients. */
     Optional<String> defaultListener() {
         return listen.open()
                 ? Optional.of(Integer.toString(ConfigMapper.defaultPort(tls(), listen)))
                 : Optional.empty();
     }
 
-    /** The settings for TLS that are in force, from the file and from {@code defaults/acme}. */
+    /** Returns the effective TLS settings, combined from the file and the {@code defaults/acme} document. */
     public TlsConfig tls() {
         return loaded.config().loadBalancer().tls().withOrderingOf(startedTls).with(shared());
     }
 
-    /** The configuration file with environment and flags. */
+    /** Returns the configuration from the file, the environment and the flags. */
     public LoadedConfig loaded() {
         return loaded;
     }
 
-    /** What operators changed at the admin address. */
+    /** Returns the configuration that operators have set through the admin API. */
     public SharedConfig shared() {
         return documents.config();
     }
@@ -156,29 +162,34 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     private RegistryPolicy policy(SharedConfig shared) {
         Set<InetSocketAddress> own = new HashSet<>(ownAddresses.get());
-        // A member that announced one of these ports would get the files without their filters.
+        // This process serves directories and sockets on internal ports. Add those ports to the addresses that members
+        // may not announce. Otherwise a member could point its own application at one and bypass the filters that
+        // protect the content.
         local.ports().forEach(port -> own.add(new InetSocketAddress(port)));
         return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, shared);
     }
 
-    /** Passes the policy on again, because the addresses of this load balancer have changed. */
+    /** Resubmits the policy to the control loop, for example after this load balancer's addresses have changed. */
     void updatePolicy() {
         synchronized (policyLock) {
             policyApplied = control.policy(policy()).thenApply(status -> true);
         }
     }
 
-    /** Completed when the proxy uses the configuration that was passed on so far. Fails if the control loop could not take it. */
+    /**
+     * Returns a future that completes when the proxy uses all configuration changes submitted so far. It fails if the
+     * control loop could not apply them.
+     */
     CompletableFuture<?> applied() {
         return CompletableFuture.allOf(policyApplied, applicationsApplied);
     }
 
-    /** Looks up the addresses of static backends. May wait for name servers. */
+    /** Returns the static backends with their addresses resolved. May block on DNS lookups. */
     List<StaticBackend> staticApplications() {
         return staticBackends.use(this::servedBackends);
     }
 
-    /** The static backends, with a port for each directory and socket. */
+    /** Returns the static backends, after assigning a local port to each directory and socket. */
     private List<ApplicationDefinition> servedBackends() {
         List<ApplicationDefinition> all = staticBackendConfigs(shared());
         Map<String, LocalTarget> targets = new HashMap<>();
@@ -193,7 +204,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                         .toList();
     }
 
-    /** Those of the file, except where there is a document with the same name. */
+    /**
+     * Returns the static backends from the file and the shared documents. A document overrides a file entry with the
+     * same name.
+     */
     private List<ApplicationDefinition> staticBackendConfigs(SharedConfig shared) {
         List<ApplicationDefinition> fromFile = loaded.config().loadBalancer().staticBackends();
         if (fromFile.isEmpty()) {
@@ -212,13 +226,13 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return all;
     }
 
-    /** Whether there are applications that no member announces. */
+    /** Returns whether the file or the shared documents define any static backends. */
     boolean hasStaticBackends() {
         return !shared().staticBackends().isEmpty()
                 || !loaded.config().loadBalancer().staticBackends().isEmpty();
     }
 
-    /** Whether a static backend has no {@code listen-port}. */
+    /** Returns whether any static backend has no {@code listen-port}. */
     boolean usesDefaultPort() {
         return Stream.concat(
                         loaded.config().loadBalancer().staticBackends().stream(),
@@ -226,7 +240,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 .anyMatch(one -> one.application().listenPort() == null);
     }
 
-    /** Uses other documents. Never blocks. One call at a time. */
+    /** Applies a new set of shared documents. Never blocks. Must not be called concurrently. */
     void use(Configuration next) {
         SharedConfigReader.Result read = read(next);
         List<Problem> problems = new ArrayList<>();
@@ -249,7 +263,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         }
     }
 
-    /** Returns closed applications for the routes that are recognisable in the invalid static backends. */
+    /**
+     * Returns a placeholder application for each static backend with an invalid definition. The placeholder rejects
+     * requests to that backend's routes, as far as they can be parsed.
+     */
     private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
         List<Application> closed = new ArrayList<>();
         all.contents("static-backends").forEach((name, text) -> {
@@ -260,7 +277,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return closed;
     }
 
-    /** Reads the documents that differ between two configurations, on top of an earlier result. */
+    /** Parses the documents that differ between two configurations and applies them to an earlier result. */
     private static SharedConfigReader.Result read(
             SharedConfigReader.Result earlier, Configuration before, Configuration after) {
         SharedConfigReader reader = new SharedConfigReader(earlier);
@@ -273,7 +290,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return reader.result();
     }
 
-    /** Parts of the documents in force that have no effect. */
+    /** Returns a problem for each part of the current documents that is ignored. */
     List<Problem> problems() {
         return documents.problems();
     }
@@ -285,7 +302,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         }
     }
 
-    /** Documents are valid or not by themselves, so only changed ones can have new problems. */
+    /** Validates only the changed documents, because a document's validity does not depend on other documents. */
     @Override
     public List<String> newProblems(Configuration current, Configuration candidate) {
         synchronized (candidateLock) {
@@ -293,7 +310,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         }
     }
 
-    /** Checks documents as a running load balancer does. */
+    /** Returns rules that validate documents in the same way as a running load balancer. */
     public static ConfigurationRules rules() {
         return candidate -> problemsOfChanged(Configuration.EMPTY, candidate, RegistryStatus.EMPTY);
     }
@@ -343,7 +360,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     /**
      * Reloads the configuration file, and waits up to {@value #RELOAD_SECONDS} seconds until the proxy uses it.
      *
-     * @param others also gets the new configuration, if it is valid
+     * @param others called with the new configuration if it is valid
      */
     synchronized Reload reload(Consumer<LoadedConfig> others) {
         Reload result = watch.reload(fresh -> {

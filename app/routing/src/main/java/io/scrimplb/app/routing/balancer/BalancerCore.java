@@ -80,10 +80,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every load balancer has, whichever feature modules the program contains: the cluster, the configuration, the routing and the admin
- * address. Each {@link FeatureModule} takes what it needs from here and adds its own features, and then {@link #assemble} is called.
+ * Holds the components common to all load balancers: cluster membership, the configuration, routing and the admin
+ * server. Each {@link FeatureModule} gets its dependencies from here and adds its own features, after which {@link
+ * #assemble} is called.
  *
- * <p>The methods that add or replace something are only for the thread that creates the load balancer. The others are thread-safe.
+ * <p>Methods that add or replace a component must be called on the thread that creates the load balancer. All other
+ * methods are thread-safe.
  */
 public final class BalancerCore {
     private final ProxyEngine proxy;
@@ -126,9 +128,9 @@ public final class BalancerCore {
     private @Nullable ConfigStore store;
 
     /**
-     * Starts nothing.
+     * Creates the components without starting them.
      *
-     * @param accessLog the one that {@code proxy} was created with
+     * @param accessLog the slot that {@code proxy} was created with
      * @param replacing whether another process has handed over its sockets
      */
     public BalancerCore(
@@ -255,8 +257,8 @@ public final class BalancerCore {
         this.placements = Feature.onOpen(to -> to.addListener(answers));
         this.proxyShutdown = Feature.onClose(proxy::close);
 
-        // The peers and the readiness check must see a new cluster view before the routing does. The routing gets its
-        // views through the tunnels feature.
+        // Features receive cluster views in the order listed here. Keep 'tunnels' last: it passes each view on to the
+        // routing, which must see it after the peer list and the readiness check do.
         opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
         opening.last(
                 conditions,
@@ -277,25 +279,28 @@ public final class BalancerCore {
         }));
         opening.last(api(rollouts, leases, uncovered), admin);
 
-        // No client is accepted if the admin port or the cluster port is in use.
+        // Bind the admin and cluster ports first, so that no client is accepted if either port is already in use.
         starting.last(admin, cluster, Features.OTHERS);
         starting.last(Feature.onStart(() -> closed.takeOver(config.policy(), savedBackends)));
         // The routing starts after the other features, because it opens the client ports with the state that they have
         // loaded.
         starting.last(routing, Feature.onStart(cluster::publish), readiness);
 
-        // Readiness ends first, so that new clients go elsewhere while the routes still follow the cluster. The routes
-        // are frozen before the cluster is left, because all backends would otherwise seem to be gone. The tunnels end
-        // after the cluster port has closed, so that the backends reconnect to the next process.
+        // The order matters. First report "not ready", so that new clients go elsewhere. Next, stop updating the
+        // routes, or leaving the cluster would make all backends seem gone. Then leave the cluster, which closes the
+        // cluster port. Close the tunnels last, so that backends cannot reconnect to this process.
         leaving.last(readiness, Features.OTHERS, cluster, tunnels);
 
-        // The state files close after everything that may still write.
+        // The state files are closed after every feature that may still write to them.
         stopping.last(readiness, Features.OTHERS, cluster, tunnels, admin, stateFiles);
         stopping.last(
                 Feature.onClose(proxy.handover()::closeUnused), proxyShutdown, local, Feature.onClose(metrics::close));
     }
 
-    /** The common resources of the admin API, and the problems of parts that are not features. */
+    /**
+     * Returns a feature that registers the common admin API resources. It also registers problem sources on behalf of
+     * components that are not features themselves.
+     */
     private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
         return Feature.onOpen(to -> {
             to.addResources(new ConfigResources(Objects.requireNonNull(store), config, roster).resources());
@@ -313,14 +318,14 @@ public final class BalancerCore {
         });
     }
 
-    // ---- What modules add
+    // ---- Extension points for modules
 
-    /** Adds features whose place among the others does not matter. They open before the {@link #routing}. */
+    /** Adds features that have no ordering requirements. They are opened before the {@link #routing}. */
     public void add(Feature... features) {
         opening.before(routing, features);
     }
 
-    /** Adds an extension, which is called after those of earlier modules. */
+    /** Adds an extension. Extensions are called in the order in which they were added. */
     public void extend(BalancerExtension extension) {
         extensions.add(extension);
     }
@@ -333,12 +338,15 @@ public final class BalancerCore {
         store = other;
     }
 
-    /** Sets the receiver of the records of requests. Without one, they are discarded. */
+    /** Sets the access log. If none is set, access records are discarded. */
     public void setAccessLog(AccessLog log) {
         accessLog.set(log);
     }
 
-    /** Passes specs to {@code target} instead of the proxy. The target must pass them on, and return the proxy's problems. Only one module may do so. */
+    /**
+     * Installs an interceptor for the specs that would go to the proxy. It must apply each spec to the proxy itself and
+     * return the problems that the proxy reports. Only one module may call this.
+     */
     public void setSpecTarget(Function<ProxySpec, List<SpecProblem>> target) {
         if (specTarget != null) {
             throw new IllegalStateException("another module already receives the specs");
@@ -362,9 +370,12 @@ public final class BalancerCore {
         return new Features(opening.toList(), starting.toList(), leaving.toList(), stopping.toList());
     }
 
-    // ---- What modules use
+    // ---- Services for modules
 
-    /** The feature of a type, which may be an interface that another module implements. Complete only after {@link #assemble}. */
+    /**
+     * Finds a feature by its type, which may be an interface implemented by another module. Features may be missing
+     * until {@link #assemble} has been called.
+     */
     public <T> Optional<T> find(Class<T> type) {
         return opening.toList().stream()
                 .filter(type::isInstance)
@@ -377,34 +388,34 @@ public final class BalancerCore {
         extensions.forEach(extension -> extension.happened(event));
     }
 
-    /** Reads the configuration file again, and applies it. Blocks until the proxy uses it. */
+    /** Reloads the configuration file and blocks until the proxy uses it. */
     public Reload reload() {
         Reload result = config.reload(fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
         context.reloaded();
         return result;
     }
 
-    /** The settings of the configuration file that are in force. */
+    /** Returns the current load balancer settings from the configuration file. */
     public LoadBalancerConfig settings() {
         return config.loaded().config().loadBalancer();
     }
 
-    /** How long requests in flight may take after a stop. */
+    /** Returns how long in-flight requests may continue after shutdown begins. */
     public Duration drainTime() {
         return settings().timeouts().drain();
     }
 
-    /** Whether this load balancer can serve clients. */
+    /** Returns whether this load balancer can serve clients. */
     public boolean isReady() {
         return readiness.notReady().isEmpty();
     }
 
-    /** Whether another process has served the clients until now. */
+    /** Returns whether this process is taking over from another process. */
     public boolean isReplacing() {
         return replacing;
     }
 
-    /** What the admin address serves. Complete only after all features have opened. */
+    /** Returns the data sources of the admin server. They are incomplete until all features have opened. */
     public AdminSources adminSources() {
         return new AdminSources(readiness::notReady, metrics::scrape, StatusJson.of(status::now), context.resources());
     }
@@ -417,27 +428,27 @@ public final class BalancerCore {
         return proxy;
     }
 
-    /** Messages to and from the other load balancers. */
+    /** Returns the message channel to the other load balancers. */
     public Peers peers() {
         return peers;
     }
 
-    /** Which load balancers are away, what a majority is, and the time of the cluster. */
+    /** Returns the roster, which tracks absent load balancers, the majority and the cluster time. */
     public Roster roster() {
         return roster;
     }
 
-    /** The secret or token with which this load balancer proves itself. */
+    /** Returns the secret or token with which this load balancer authenticates. */
     public ClusterIdentity identity() {
         return identity;
     }
 
-    /** The connection to the cluster. It is joined when the features start. */
+    /** Returns the cluster membership feature, which joins the cluster when it is started. */
     public ClusterMembership cluster() {
         return cluster;
     }
 
-    /** Decides which members and API tokens are admitted. */
+    /** Returns the component that decides which members and API tokens are admitted. */
     public AccessControl access() {
         return access;
     }
@@ -446,7 +457,7 @@ public final class BalancerCore {
         return state;
     }
 
-    /** The files in the state directory. */
+    /** Returns the files in the state directory. */
     public SavedStates files() {
         return files;
     }
@@ -459,37 +470,39 @@ public final class BalancerCore {
         return clock;
     }
 
-    /** The certificates that clients are shown, from all sources. */
+    /** Returns the registry of all certificates presented to clients. */
     public CertificateRegistry certificates() {
         return certificates;
     }
 
-    /** The default address and ports for clients. */
+    /** Returns the default listen address and ports. */
     public ListenDefaults listen() {
         return listen;
     }
 
-    /** Readable names for the addresses of endpoints behind tunnels. */
+    /** Returns the display names of tunnelled endpoints. */
     public TunnelLabels labels() {
         return labels;
     }
 
-    /** The configuration that is in force: the file, and the shared documents. */
+    /** Returns the current configuration, which consists of the file and the shared documents. */
     public ActiveConfig config() {
         return config;
     }
 
-    /** Only for the control thread, and for setting up a feature. */
+    /** Returns the registry, which may be used only on the control thread or while a feature is being set up. */
     public Registry registry() {
         return registry;
     }
 
-    /** The control thread, through which every change of the registry goes. */
+    /** Returns the control loop, which performs every change to the registry. */
     public ControlLoop control() {
         return control;
     }
 
-    /** What members report about their applications, such as drains and holds. */
+    /**
+     * Returns the conditions that members report for their applications, for example that an application is draining.
+     */
     public MemberConditions conditions() {
         return conditions;
     }
@@ -506,12 +519,12 @@ public final class BalancerCore {
         return admin;
     }
 
-    /** Creates the servers for applications that consist of a directory. */
+    /** Returns the provider of file servers for applications that serve a directory. */
     public DirectoryServers.Provider directories() {
         return directories;
     }
 
-    /** What the features register when they open. */
+    /** Returns the context with which features register when they open. */
     public FeatureContext context() {
         return context;
     }
@@ -543,8 +556,8 @@ public final class BalancerCore {
     }
 
     /**
-     * Returns the order in which all features are opened. Their problems are listed, and they receive cluster events,
-     * in the same order.
+     * Returns the order in which features are opened. The same order is used to list the features' problems and to
+     * deliver cluster events to the features.
      */
     public FeatureOrder opening() {
         return opening;
@@ -558,17 +571,23 @@ public final class BalancerCore {
         return starting;
     }
 
-    /** As {@link #starting}, for {@link Feature#leave}. */
+    /**
+     * Returns the order in which {@link Feature#leave} is called. Unlisted features are treated as in {@link
+     * #starting}.
+     */
     public FeatureOrder leaving() {
         return leaving;
     }
 
-    /** As {@link #starting}, for {@link Feature#release} and {@link Feature#close}. */
+    /**
+     * Returns the order in which {@link Feature#release} and {@link Feature#close} are called. Unlisted features are
+     * treated as in {@link #starting}.
+     */
     public FeatureOrder stopping() {
         return stopping;
     }
 
-    /** Makes the codes of a module known, so that problems which other members report can be rendered. */
+    /** Registers a module's problem codes, so that problems reported by other members can be rendered. */
     public void addCatalogue(ProblemCode.Catalogue catalogue) {
         status.addCatalogue(catalogue);
     }
@@ -593,7 +612,7 @@ public final class BalancerCore {
         return extensions.stream().anyMatch(BalancerExtension::usesDefaultPort);
     }
 
-    /** Replaces the addresses in a text that mean nothing to people. */
+    /** Asks the extensions where an application is defined. Returns empty if no extension provides the application. */
     private Optional<ValueOrigin> origin(String application) {
         return extensions.stream()
                 .flatMap(extension -> extension.origin(application).stream())
@@ -608,7 +627,10 @@ public final class BalancerCore {
         return labels.of(shown);
     }
 
-    /** Backends must not announce the new address of this member. */
+    /**
+     * Handles a change of this load balancer's address. Backends may not announce the load balancer's own addresses as
+     * endpoints, so the policy that lists them is updated.
+     */
     private void moved() {
         config.updatePolicy();
         extensions.forEach(BalancerExtension::moved);

@@ -13,69 +13,81 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Lets a feature module take part in what a load balancer does; see {@link BalancerCore#extend}. Extensions are called in the order of
- * their modules, on various threads, and must not block unless a method says so.
+ * Hooks through which a feature module extends a load balancer; see {@link BalancerCore#extend}. Extensions are called
+ * in module order and on various threads. A method must not block unless its documentation allows it.
  */
 public interface BalancerExtension {
-    /** Completes a spec before the proxy gets it, for example with filters that need more than the proxy has. On the control thread. */
+    /**
+     * Completes a spec before it is applied to the proxy, for example with filters that depend on services outside the
+     * proxy. Called on the control thread.
+     */
     default ProxySpec bind(ProxySpec spec) {
         return spec;
     }
 
-    /** The proxy has taken a spec, except for the parts that {@code problems} names. On the control thread. */
+    /**
+     * Called on the control thread after the proxy has applied a spec. {@code problems} lists the parts that could not
+     * be applied.
+     */
     default void applied(ProxySpec spec, List<SpecProblem> problems) {}
 
-    /** The hosts that need a certificate have changed. Each comes with the rights of its owner. On the control thread. */
+    /**
+     * Called on the control thread when the hosts that need a certificate change. Each host is mapped to the rights of
+     * its owner.
+     */
     default void certificateHostsChanged(Map<String, Claims> hosts) {}
 
-    /** The backends that the registry knows have changed. On the control thread. */
+    /** Called on the control thread when the backends in the registry change. */
     default void backendsChanged() {}
 
-    /** The shared configuration has changed, and {@link ActiveConfig} already has it. */
+    /** Called when the shared configuration changes, after {@link ActiveConfig} has been updated. */
     default void documentsChanged(Configuration documents) {}
 
-    /** The configuration file was read again, and is valid. May block. */
+    /** Called after the configuration file has been reloaded successfully. May block. */
     default void reloaded(LoadedConfig fresh) {}
 
-    /** This load balancer has got another address in the cluster. */
+    /** Called when this load balancer's cluster address changes. */
     default void moved() {}
 
-    /** A feature reports an event for the event log. */
+    /** Called when a feature reports an event for the event log. */
     default void happened(ClusterEvent event) {}
 
-    /** Returns what people call the endpoint at an address. Any other value is returned unchanged. */
+    /**
+     * Returns the display name of the endpoint at an address, or the argument itself if the extension does not
+     * recognize it.
+     */
     default String label(String address) {
         return address;
     }
 
-    /** Where the extension's own application of this name is defined; empty if it has none. */
+    /** Returns where the named application is defined, or empty if this extension does not provide it. */
     default Optional<ValueOrigin> origin(String application) {
         return Optional.empty();
     }
 
-    /** Whether the extension offers an application that names no listen port. */
+    /** Returns whether the extension offers an application that has no explicit listen port. */
     default boolean usesDefaultPort() {
         return false;
     }
 
-    /** The reasons why clients would not get the right certificates yet. */
+    /** Returns the reasons why the correct certificates cannot be served yet. */
     default List<String> certificatesNotReady() {
         return List.of();
     }
 
-    /** The reasons why this process cannot replace another one yet, although it is ready. */
+    /** Returns the reasons why this process, although ready, cannot take over from the old process yet. */
     default List<String> portsNotOpen() {
         return List.of();
     }
 
-    /** Another process has taken over, and this one begins to drain. */
+    /** Called when another process has taken over and this process starts draining. */
     default void replaced() {}
 
     /**
-     * Waits for the extension's own requests in flight, after those of the proxy have ended. Blocks.
+     * Blocks until the extension's in-flight requests have finished. Called after the proxy's requests have finished.
      *
-     * @param limit the longest time to wait; negative if the drain time is over
-     * @return whether all of them have ended
+     * @param limit the maximum time to wait; negative if the drain time has already elapsed
+     * @return whether all requests have finished
      */
     default boolean drain(Duration limit) {
         return true;

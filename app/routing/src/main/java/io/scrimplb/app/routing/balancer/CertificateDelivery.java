@@ -7,13 +7,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 
-/** Passes certificates on to the control loop, and knows whether clients get them yet. Thread-safe. */
+/** Passes certificates to the control loop and tracks whether the proxy is serving them yet. Thread-safe. */
 final class CertificateDelivery {
     private final ControlLoop control;
     private final Supplier<List<String>> acme;
     private volatile Future<?> latest = CompletableFuture.completedFuture(null);
 
-    /** @param acme why automatic certificates are not there yet */
+    /** @param acme supplies the reasons why ACME certificates are not available yet */
     CertificateDelivery(ControlLoop control, Supplier<List<String>> acme) {
         this.acme = acme;
         this.control = control;
@@ -22,18 +22,23 @@ final class CertificateDelivery {
     /** Replaces the certificates of TLS listeners. Calls must not overlap. */
     void deliver(TlsMaterial material) {
         control.material(material);
-        // Completed after the event before it is in force.
+        // Queue a no-op behind the certificate update. The control loop works in order, so this future completes once
+        // the certificates are in use.
         latest = control.change(registry -> false);
     }
 
-    /** Why clients do not get the certificates yet that this load balancer or another one has; empty if they do. */
+    /**
+     * Returns the reasons why certificates held by this load balancer or a peer are not being served yet, or an empty
+     * list if all are served.
+     */
     List<String> notReady() {
-        // In this order, because fetched certificates are delivered before they count as fetched.
+        // Check for pending ACME fetches before checking isComplete(). In the opposite order, a certificate that
+        // arrives between the two checks would pass both although the proxy does not use it yet.
         List<String> fetching = acme.get();
         return fetching.isEmpty() && !isComplete() ? List.of("the certificates are not in use yet") : fetching;
     }
 
-    /** Whether the proxy uses the latest certificates. */
+    /** Returns whether the proxy uses the latest certificates. */
     boolean isComplete() {
         return latest.isDone();
     }

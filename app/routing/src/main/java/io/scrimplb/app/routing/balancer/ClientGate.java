@@ -13,14 +13,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets clients wait after a start or a pause, until the load balancer has routes and the state that it shares with the others. Otherwise
- * they would get 503, or reach an application that an operator has closed meanwhile. Thread-safe.
+ * Makes clients wait until the load balancer has up-to-date routes, both at startup and after the process was paused.
+ * Otherwise clients could get a 503, or reach an application that an operator has since disabled. Thread-safe.
  *
- * <p>After a start they wait in the backlog. After a pause, the event loops may run before anything has noticed it. So the routes expire
- * unless this class renews them, and requests wait while they are expired.
+ * <p>At startup, clients wait in the listen backlog.
+ *
+ * <p>After a pause, the event loops may resume before the pause is detected. To cover this, the routes have an expiry
+ * time that this class keeps extending. A pause lets them expire, and requests then wait until they are renewed.
  */
 public final class ClientGate implements AutoCloseable {
-    /** Clients are served after this time in any case. Further pauses do not count, and do not begin it anew. */
+    /**
+     * Maximum time for which clients are held back. If the process is paused while clients are waiting, the pause is
+     * not counted, and the wait continues from where it was interrupted.
+     */
     public static final Duration LONGEST = Duration.ofSeconds(10);
 
     private static final Duration POLL = Duration.ofMillis(10);
@@ -36,20 +41,23 @@ public final class ClientGate implements AutoCloseable {
     private volatile boolean inForce;
     private volatile BooleanSupplier shared = () -> false;
 
-    // Only for the worker, once it runs.
+    // Once the worker has started, these fields are accessed only on its thread.
     private boolean waiting = true;
     private long waitingSince;
     private long steppedAt;
     private boolean expires;
     private @Nullable CompletableFuture<?> applied;
 
-    /** The next step, while none is planned. A single load balancer thus has no thread for the gate. */
+    /**
+     * The task that resumes polling, or null while polling is active. Polling is suspended while this load balancer has
+     * no peers, which saves a thread.
+     */
     private @Nullable Runnable resting;
 
     /**
-     * @param accept lets the proxy accept connections
-     * @param expireRoutesAt sets the time from which the proxy lets requests wait
-     * @param nanoTime as {@link System#nanoTime}
+     * @param accept tells the proxy to accept connections
+     * @param expireRoutesAt sets the time after which the proxy holds back requests
+     * @param nanoTime a monotonic clock such as {@link System#nanoTime}
      */
     ClientGate(Runnable accept, LongConsumer expireRoutesAt, Worker worker, LongSupplier nanoTime) {
         this.accept = accept;
@@ -58,23 +66,27 @@ public final class ClientGate implements AutoCloseable {
         this.nanoTime = nanoTime;
     }
 
-    /** The wait after the start begins. Call it when the proxy has paused accepting, before the ports open. */
+    /**
+     * Starts the initial wait. Must be called after the proxy has paused accepting connections and before the ports are
+     * opened.
+     */
     void shut() {
         waitingSince = nanoTime.getAsLong();
         worker.after(Duration.ofNanos(Readiness.SETTLE_NANOS), this::routesKnown);
     }
 
-    /** There is no reason to wait for the first answers of backends any more. */
+    /** Stops waiting for the initial announcements of the backends. */
     void routesKnown() {
         routesKnown = true;
     }
 
     /**
-     * Begins to follow the shared state. None of the functions may block.
+     * Starts monitoring the shared state. The callbacks must not block.
      *
-     * @param shared whether there are other load balancers, whose changes this one can miss
-     * @param arrived whether this one has their state
-     * @param apply called each time it has caught up, and again if that fails; completed when the proxy uses the state
+     * @param shared whether there are peers whose changes this load balancer could miss
+     * @param arrived whether the peers' state has been received
+     * @param apply called each time this load balancer has caught up, and retried on failure; its future completes when
+     *     the proxy uses the state
      */
     void follow(BooleanSupplier shared, BooleanSupplier arrived, Supplier<CompletableFuture<?>> apply) {
         this.shared = shared;
@@ -82,7 +94,7 @@ public final class ClientGate implements AutoCloseable {
         worker.execute(() -> run(arrived, apply));
     }
 
-    /** Another load balancer may have come. */
+    /** Resumes polling if another load balancer has appeared. */
     void viewChanged() {
         if (shared.getAsBoolean()) {
             worker.execute(() -> {

@@ -40,8 +40,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a load balancer takes part in its cluster: its membership, and its address in the seed source. Before {@link #start},
- * messages to others are dropped. Thread-safe.
+ * Manages a load balancer's cluster membership and publishes its address in the seed source. Outgoing messages are
+ * dropped until {@link #start} is called. Thread-safe.
  */
 public final class ClusterMembership implements Feature {
     private static final Duration FINDING_OTHERS = Duration.ofSeconds(20);
@@ -64,8 +64,8 @@ public final class ClusterMembership implements Feature {
     private volatile Optional<SeedPublication> publication = Optional.empty();
 
     /**
-     * @param moved runs when this member has got another address
-     * @param inFlight how long the present requests may take after a stop
+     * @param moved called when this member's address changes
+     * @param inFlight supplies how long the current requests may continue after shutdown begins
      */
     ClusterMembership(
             LoadedConfig loaded,
@@ -109,7 +109,8 @@ public final class ClusterMembership implements Feature {
     @Override
     public void start() throws StartException {
         ClusterAddress place = ClusterAddress.of(loaded, Role.LOAD_BALANCER);
-        // If it moves during the start, the first policy follows anyway.
+        // Run 'moved' only for address changes after the join has completed. Earlier changes need no callback, because
+        // the routing policy that depends on the address has not been built yet.
         Membership joined = MovingMembership.join(
                 loaded.config(),
                 identity,
@@ -141,7 +142,7 @@ public final class ClusterMembership implements Feature {
         published()
                 .flatMap(SeedPublisher.Status::lastError)
                 .ifPresent(error -> found.add(RoutingProblem.SEED_NOT_PUBLISHED.of(error)));
-        // After a start, it takes a moment to find the others.
+        // Report missing load balancers, but not just after startup, when this one may simply not have found them yet.
         if (System.nanoTime() - createdNanos > FINDING_OTHERS.toNanos() || wasWithOthers) {
             for (Map.Entry<String, String> lost : roster.lost().entrySet()) {
                 found.add(RoutingProblem.BALANCER_GONE.about(lost.getKey(), lost.getValue()));
@@ -157,7 +158,10 @@ public final class ClusterMembership implements Feature {
                 .toList();
     }
 
-    /** Publishes this member's address as soon as it has joined. A load balancer that found no cluster must not be found. */
+    /**
+     * Publishes this member's address once it has joined. A load balancer that has not found its cluster must not be
+     * advertised.
+     */
     void publish() throws StartException {
         publication = Optional.of(SeedPublication.of(loaded, provider(), this::address, metrics));
         joined().whenJoined(() -> publication.ifPresent(SeedPublication::start));
@@ -172,7 +176,10 @@ public final class ClusterMembership implements Feature {
         return provider;
     }
 
-    /** How publishing the address goes. Empty before, and if the seed source is read-only. */
+    /**
+     * Returns the status of publishing the address, or empty if publishing has not started or the seed source is
+     * read-only.
+     */
     public Optional<SeedPublisher.Status> published() {
         return publication.flatMap(SeedPublication::status);
     }
@@ -186,17 +193,20 @@ public final class ClusterMembership implements Feature {
         return joined;
     }
 
-    /** Empty before {@link #start}. */
+    /** Returns the membership, or empty before {@link #start}. */
     public Optional<Membership> membership() {
         return Optional.ofNullable(membership);
     }
 
-    /** This member's address in the cluster. */
+    /** Returns this member's address in the cluster. */
     public InetSocketAddress address() {
         return joined().view().self().address();
     }
 
-    /** Addresses that backends must not announce: those of the cluster port (used by others, and bound), and the admin address. */
+    /**
+     * Returns the addresses that backends must not announce: the advertised and bound addresses of the cluster port,
+     * and the admin address.
+     */
     Set<InetSocketAddress> ownAddresses(Optional<InetSocketAddress> admin) {
         Set<InetSocketAddress> own = new HashSet<>();
         admin.ifPresent(own::add);
@@ -209,12 +219,12 @@ public final class ClusterMembership implements Feature {
         return own;
     }
 
-    /** Whether this member looks for a cluster and has found none. */
+    /** Returns whether this member is still looking for a cluster to join. */
     boolean isSearching() {
         return membership().filter(joined -> !joined.joined()).isPresent();
     }
 
-    /** Number of members with a role; 0 before the first view. */
+    /** Returns the number of members with the given role, or 0 before the first cluster view. */
     int count(Role role) {
         return membership().map(joined -> joined.view().count(role)).orElse(0);
     }
@@ -223,12 +233,15 @@ public final class ClusterMembership implements Feature {
         membership().ifPresent(joined -> joined.report(backendId, problems));
     }
 
-    /** Tells a backend what is in flight to it, and which load balancers cannot say that. */
+    /**
+     * Tells a draining backend how many requests to it are still in flight. The message also lists the load balancers
+     * missing from the cluster, which may still be sending it requests of their own.
+     */
     void progress(String backendId, DrainProgress progress) {
         membership().ifPresent(joined -> joined.progress(backendId, progress.with(roster.unaccounted())));
     }
 
-    /** Ids of the members that this one reaches only through another load balancer. */
+    /** Returns the IDs of the members that are reachable only through another load balancer. */
     Set<String> behindBrokenLinks() {
         return membership().stream()
                 .flatMap(joined -> joined.brokenLinks().stream())
@@ -237,17 +250,17 @@ public final class ClusterMembership implements Feature {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether it has been in a cluster with other load balancers. */
+    /** Returns whether other load balancers are known, whether present or away. */
     boolean knowsOthers() {
         return roster.present().size() > 1 || !roster.away().isEmpty();
     }
 
-    /** Whether it has lost all other load balancers, and they have not said that they stop. */
+    /** Returns whether this load balancer is alone after losing peers that did not announce their shutdown. */
     boolean hasLostAllOthers() {
         return roster.present().size() <= 1 && !roster.unreachable().isEmpty();
     }
 
-    /** The seed source and the address there; empty before {@link #open}. */
+    /** Returns the status of the seed source and of the address published there, or empty before {@link #open}. */
     public Optional<SeedStatus> seedStatus() {
         Optional<SeedPublisher.Status> published = published();
         return Optional.ofNullable(seeds)
@@ -258,17 +271,17 @@ public final class ClusterMembership implements Feature {
                         published.flatMap(SeedPublisher.Status::lastError)));
     }
 
-    /** The threads that this member needs to stay in the cluster. The map may be extended. */
+    /** Returns the threads that this member needs to stay in the cluster. The caller may add to the map. */
     public Map<String, Executor> threads() {
         return ClusterSetup.threads(membership);
     }
 
-    /** Whether there was no other load balancer at {@link #leave}. */
+    /** Returns whether this was the only load balancer when {@link #leave} was called. */
     public boolean wasOnlyBalancer() {
         return wasOnlyBalancer;
     }
 
-    /** Removes the address from the seed source, so that nobody joins here any more, and leaves the cluster. */
+    /** Withdraws the address from the seed source, so that new members no longer contact it, and leaves the cluster. */
     @Override
     public void leave() {
         renewal.close();

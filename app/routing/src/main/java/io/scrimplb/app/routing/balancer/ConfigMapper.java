@@ -24,9 +24,9 @@ final class ConfigMapper {
     private ConfigMapper() {}
 
     /**
-     * @param started TLS configuration at the start; its key {@code acme} cannot change without a restart
+     * @param started the TLS configuration loaded at startup; changing its {@code acme} key requires a restart
      * @param own addresses of this load balancer that members must not announce
-     * @param shared what operators changed at the admin address
+     * @param shared the configuration that operators have set through the admin API
      */
     static RegistryPolicy of(
             LoadBalancerConfig config,
@@ -63,7 +63,7 @@ final class ConfigMapper {
         return new RegistryPolicy(claims, RegistryPolicy.Retention.defaults(), forwarding, own, shared);
     }
 
-    /** Port of the listener that is always open. */
+    /** Returns the port of the listener that is always open. */
     static int defaultPort(TlsConfig tls, ListenDefaults listen) {
         return tls.on() ? listen.httpsPort() : listen.port();
     }
@@ -82,7 +82,7 @@ final class ConfigMapper {
                 tls.http3());
     }
 
-    /** Certificate files, in order of priority. */
+    /** Returns the certificate files in order of priority. */
     static List<CertificateFile> files(LoadBalancerConfig config) {
         return config.tls().certificates().stream()
                 .map(certificate -> new CertificateFile(certificate.chain(), certificate.key()))

@@ -27,18 +27,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tells what a change of the documents would do. One that can move a route or a filter is previewed with the {@link Planner}. Blocks.
+ * Predicts the effects of a change to the shared documents. A change that could affect routes or filters is simulated
+ * with the {@link Planner}. Calls may block.
  *
- * @param startedTls the settings at the start, because a reload does not change how certificates are ordered
+ * @param startedTls the TLS settings loaded at startup, whose ACME settings stay in effect even after a reload
  */
 record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoop control) {
-    /** Only a load balancer that stops takes so long to supply its plan. */
+    /** Timeout for getting the current plan. It should expire only if the load balancer is shutting down. */
     private static final long WAIT_SECONDS = 15;
 
-    /** New problems of applications that are named. */
+    /** Maximum number of new application problems listed in a preview. */
     private static final int MAX_PROBLEMS = 10;
 
-    /** What the registry gets from the file and one state of the documents. */
+    /**
+     * One side of a before-and-after comparison. It holds the registry's input, which is derived from the configuration
+     * file and the shared documents.
+     */
     record Side(RegistryPolicy policy, List<StaticBackend> applications) {
         Plan planAfter(Plan previous) {
             return Planner.preview(previous, policy, applications);
@@ -61,7 +65,8 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
 
     private Effects tried(Side before, Side after) throws StoreException {
 
-        // The registry may not have the last change yet.
+        // Compute the "before" plan instead of using the current plan directly. The current plan may not include the
+        // previous configuration change yet.
         Plan old = before.planAfter(currentPlan());
         Plan next = after.planAfter(old);
         Set<String> problems = problems(old).collect(Collectors.toSet());
@@ -97,7 +102,10 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
         }
     }
 
-    /** A new static backend with the name of a live application takes its place, or a share of its requests. */
+    /**
+     * Warns if a new static backend has the name of an existing application, because it would replace that application
+     * or receive some of its requests.
+     */
     private Effects namesakes(SharedConfig old, SharedConfig next, RegistryStatus known) {
         Difference<ApplicationDefinition> changed = next.staticBackendsSince(old);
         Set<String> added = changed.added().stream()

@@ -8,18 +8,18 @@ import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * What a feature module adds to the program: sections of the configuration, commands, and features of both roles. The features
- * register their API resources, metrics and problems when they open. {@code ScrimpModules} lists all modules.
+ * A module that contributes configuration sections, commands, and features for load balancers and backends. The
+ * features register their API resources, metrics and problems when they open. {@code ScrimpModules} lists all modules.
  *
- * <p>A module has no state. Every process creates all modules, so a module must load no further class before it is needed.
+ * <p>Modules are stateless. Every process instantiates every module, so a module must not load other classes until they
+ * are needed.
  */
 public interface FeatureModule extends ProblemCode.Catalogue {
-    /** Its sections of the configuration file. */
+    /** Returns the module's sections of the configuration file. */
     default List<ConfigSection> sections() {
         return List.of();
     }
 
-    /** The names of its commands. */
     default List<String> commandNames() {
         return List.of();
     }
@@ -29,9 +29,9 @@ public interface FeatureModule extends ProblemCode.Catalogue {
         throw new IllegalArgumentException("unknown command " + name);
     }
 
-    /** Adds its features to a load balancer that has not started yet. Must start nothing. */
+    /** Adds the module's features to a load balancer before startup. Must not start anything. */
     default void addTo(BalancerCore balancer) {}
 
-    /** Adds its features to a backend that has not started yet. Must start nothing. */
+    /** Adds the module's features to a backend before startup. Must not start anything. */
     default void addTo(BackendCore backend) {}
 }

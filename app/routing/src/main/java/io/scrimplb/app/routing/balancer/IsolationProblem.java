@@ -10,22 +10,25 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Lists a load balancer that has missed its cluster among the problems. Thread-safe. */
+/** Reports a problem if this load balancer cannot find its cluster. Thread-safe. */
 final class IsolationProblem {
-    /** Load balancers that start together are alone for some seconds. */
+    /**
+     * Delay before the problem is reported, because load balancers that start together need a few seconds to find each
+     * other.
+     */
     static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
     private final Supplier<Optional<ClusterProblem>> why;
     private final Clock clock;
     private Optional<Instant> since = Optional.empty();
 
-    /** @param why as {@link Readiness#whyIsolated} */
+    /** @param why supplies the result of {@link Readiness#whyIsolated} */
     IsolationProblem(Supplier<Optional<ClusterProblem>> why, Clock clock) {
         this.why = why;
         this.clock = clock;
     }
 
-    /** The problem, {@link #GRACE_PERIOD} after the first call that found a reason for it. */
+    /** Returns the problem if {@link #GRACE_PERIOD} has elapsed since a call first detected the isolation. */
     synchronized Optional<Problem> check() {
         Optional<ClusterProblem> reason = why.get();
         if (reason.isEmpty()) {

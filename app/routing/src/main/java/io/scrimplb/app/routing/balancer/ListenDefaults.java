@@ -18,14 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Default addresses and ports of a load balancer.
+ * The default listen address and ports of a load balancer.
  *
- * @param address address of all listeners
- * @param port HTTP port. Without certificates it is always open, and the port of applications that name none; with
- *     certificates it redirects to https
- * @param httpsPort the same for TLS if there are certificates
+ * @param address the address to which all listeners bind
+ * @param port the HTTP port. Without certificates, it is always open and is the default port for applications. With
+ *     certificates, it redirects to HTTPS
+ * @param httpsPort the HTTPS port. With certificates, it is always open and is the default port for applications
  * @param open false if no port is opened for clients
- * @param problem why these are not the standard ports, and what helps; empty if they are, or were chosen
+ * @param problem explains why the standard ports are unavailable; empty if they are used or the ports were chosen
+ *     explicitly
  */
 public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open, Optional<Problem> problem) {
     private static final Logger log = LoggerFactory.getLogger(ListenDefaults.class);
@@ -34,25 +35,29 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
     private static final int UNPRIVILEGED_HTTP_PORT = 8080;
     private static final int UNPRIVILEGED_HTTPS_PORT = 8443;
 
-    /** For a load balancer that serves clients. */
+    /** Creates defaults for a load balancer that serves clients. */
     public ListenDefaults(InetAddress address, int port, int httpsPort) {
         this(address, port, httpsPort, true);
     }
 
-    /** With ports that somebody has chosen. */
+    /** Creates defaults with explicitly chosen ports. */
     public ListenDefaults(InetAddress address, int port, int httpsPort, boolean open) {
         this(address, port, httpsPort, open, Optional.empty());
     }
 
-    /** For {@code scrimp orchestrator}. The ports only tell which applications would share one. */
+    /**
+     * Returns the defaults for {@code scrimp orchestrator}, which serves no clients. The ports are never opened, but
+     * route planning needs their numbers to tell which applications share a port.
+     */
     public static ListenDefaults closed() {
         return new ListenDefaults(InetAddress.getLoopbackAddress(), HTTP_PORT, ListenerTlsPolicy.HTTPS_PORT, false);
     }
 
     /**
-     * All addresses, with ports 80 and 443. Uses 8080 or 8443 and logs a warning if one of them is not available.
+     * Returns the wildcard address with ports 80 and 443. If a port is unavailable, falls back to 8080 or 8443 and logs
+     * a warning.
      *
-     * @param inherited ports at which this process listens already
+     * @param inherited the ports on which this process is already listening
      */
     public static ListenDefaults ofThisMachine(TlsConfig tls, Set<Integer> inherited) {
         InetAddress everywhere = wildcard();
@@ -81,7 +86,7 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
         return obstacle == null ? usual : instead;
     }
 
-    /** Why a port cannot be bound; null if it can. */
+    /** Tries to bind a port and returns the error message, or null on success. */
     static @Nullable String obstacle(InetAddress address, int port) {
         try (ServerSocket probe = new ServerSocket()) {
             probe.setReuseAddress(true);
@@ -92,7 +97,7 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
         }
     }
 
-    /** All addresses of IPv6 and IPv4, or of IPv4 if the machine has no IPv6. */
+    /** Returns the dual-stack wildcard address, or the IPv4 wildcard address if the machine has no IPv6. */
     private static InetAddress wildcard() {
         try {
             InetAddress any = InetAddress.getByName("::");

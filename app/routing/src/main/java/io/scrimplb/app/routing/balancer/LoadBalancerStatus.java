@@ -31,7 +31,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** The status that a load balancer's admin address shows. Thread-safe. */
+/** Builds the status reported by a load balancer's admin API. Thread-safe. */
 public final class LoadBalancerStatus implements Feature {
     private final long startNanos = System.nanoTime();
     private final CertificateRegistry certificates;
@@ -48,9 +48,9 @@ public final class LoadBalancerStatus implements Feature {
     private volatile int problemsHash;
 
     /**
-     * @param ownUsesDefaultPort whether an application of this machine names no listen port
+     * @param ownUsesDefaultPort whether any application on this machine has no explicit listen port
      * @param absent see {@link ProblemMonitor.State}
-     * @param labels replaces an address that means nothing to people, and returns any other value unchanged
+     * @param labels maps an internal address to its display name, and returns any other value unchanged
      */
     LoadBalancerStatus(
             CertificateRegistry certificates,
@@ -91,7 +91,7 @@ public final class LoadBalancerStatus implements Feature {
         return reported.usesDefaultPort() || config.usesDefaultPort() || ownUsesDefaultPort.getAsBoolean();
     }
 
-    /** One at a time, so that the list of problems never goes back to an earlier state. */
+    /** Returns the current status. Synchronized so that the problem list never reverts to an earlier state. */
     public synchronized AdminStatus now() {
         ControlStatus routed = control.status();
         Map<String, UpstreamCondition> conditions = new HashMap<>();
@@ -128,7 +128,9 @@ public final class LoadBalancerStatus implements Feature {
                 routed.registry().leases());
     }
 
-    /** A UDP port that HTTP/3 has not got is among the problems instead. */
+    /**
+     * Adds the bound HTTP/3 listeners to the list. A UDP port that could not be bound is reported as a problem instead.
+     */
     private List<ListenerStatus> withHttp3(List<ListenerStatus> listeners) {
         List<ListenerStatus> all = new ArrayList<>();
         for (ListenerStatus listener : listeners) {
@@ -144,7 +146,10 @@ public final class LoadBalancerStatus implements Feature {
         return all;
     }
 
-    /** A cheap number that changes when the status has changed or may have: with the routes, the problems that were found, and each request. */
+    /**
+     * Returns a cheap fingerprint for detecting possible status changes. It changes with the routes, with the detected
+     * problems and with every request.
+     */
     public long activity() {
         long sum = System.identityHashCode(control.status()) + (long) problemsHash;
         for (ListenerCounters listener : proxy.traffic().listeners()) {

@@ -2,8 +2,11 @@ package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 
-/** The name servers that the load balancers of this cluster run themselves. A feature of the load balancer implements it. */
+/**
+ * Gives access to the DNS servers built into this cluster's load balancers. This interface is implemented by a load
+ * balancer feature.
+ */
 public interface OwnNameServers {
-    /** Where to put the records of ACME challenges. Must not be called before the load balancer has started. */
+    /** Returns the store for ACME challenge records. Must not be called before the load balancer has started. */
     TxtStore challenges();
 }

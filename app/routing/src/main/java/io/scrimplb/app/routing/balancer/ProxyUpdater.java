@@ -40,7 +40,10 @@ record ProxyUpdater(
         TunnelLabels labels,
         boolean listens)
         implements ControlOutput {
-    /** Timeout for checking an endpoint of an away backend. Enough for a lost packet, which is sent again after 1 s. */
+    /**
+     * Timeout for probing an endpoint of an absent backend. It allows for one lost packet, which is retransmitted after
+     * 1 s.
+     */
     private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
 
     @Override
@@ -57,7 +60,10 @@ record ProxyUpdater(
         return problems;
     }
 
-    /** Done here and not in the registry, so that this member still knows the hosts if it has to order their certificates. */
+    /**
+     * Removes the listeners from a spec, for a member that serves no clients. They are removed only here, after
+     * planning, because such a member may need their host names to order certificates.
+     */
     private static ProxySpec withoutListeners(ProxySpec spec) {
         return new ProxySpec(
                 spec.revision(),
@@ -69,7 +75,7 @@ record ProxyUpdater(
                 spec.trustedProxies());
     }
 
-    /** Connections may use what applications leave of their share. */
+    /** Reserves heap for applications. Connections may use the unreserved part of the applications' budget. */
     @Override
     public void heapNeeded(long bytes) {
         proxy.memory().reserveHeap(Math.min(bytes, MemoryPlan.applicationHeapBytes()));

@@ -15,18 +15,29 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whether a load balancer is ready for clients. Thread-safe. */
+/** Determines whether a load balancer is ready for clients. Thread-safe. */
 public final class Readiness implements MembershipEvents, Feature {
-    /** Once it has something to serve, a load balancer waits at most this long for the answers of the other backends. */
+    /** Maximum time to wait for the remaining backends once at least one application can be served. */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** How long it waits for a first answer. Clients would only get errors, so this is only for a backend that never answers. */
+    /**
+     * Maximum time to stay unready while waiting for the first backend to announce an application. The limit is long
+     * because a load balancer without routes can only return errors.
+     */
     static final long SETTLE_WITHOUT_ROUTES_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** How long it waits for a cluster that it may have missed. Not for ever: backends may join at an address that needs it ready. */
+    /**
+     * Maximum time that an isolated load balancer stays unready while it looks for its cluster.
+     *
+     * <p>The limit prevents a deadlock when backends join through an address that forwards only to ready load
+     * balancers. The load balancer would wait for backends that cannot reach it until it is ready.
+     */
     static final long ISOLATION_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** Instead of these two, for a process that replaces another one. Shorter than {@code --replace} waits for it. */
+    /**
+     * The time limit that applies while this process takes over from another. It is used instead of both {@code
+     * SETTLE_WITHOUT_ROUTES_NANOS} and {@code ISOLATION_NANOS}, and is shorter than the timeout of {@code --replace}.
+     */
     static final long SETTLE_WHILE_REPLACING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final Logger log = LoggerFactory.getLogger(Readiness.class);
@@ -51,13 +62,14 @@ public final class Readiness implements MembershipEvents, Feature {
     private volatile boolean draining;
 
     /**
-     * @param inNoCluster whether it needs a cluster to have anything to route, and is in none
-     * @param isolation why it may have missed its cluster; empty if it has found another member, or has something to route
+     * @param inNoCluster whether the load balancer depends on a cluster for its routes but has not joined yet
+     * @param isolation why the load balancer may have missed its cluster; empty if it has found another member or has
+     *     something to route
      * @param answered whether all backends have announced their applications
      * @param serves whether any application has a route and an endpoint
-     * @param certificates reasons why clients do not get the right certificates yet
-     * @param obstacles other reasons why it cannot serve clients
-     * @param nanoTime as {@link System#nanoTime}
+     * @param certificates reasons why the correct certificates cannot be served yet
+     * @param obstacles other reasons why clients cannot be served
+     * @param nanoTime a monotonic clock such as {@link System#nanoTime}
      */
     Readiness(
             BooleanSupplier inNoCluster,
@@ -76,7 +88,7 @@ public final class Readiness implements MembershipEvents, Feature {
         this.nanoTime = nanoTime;
     }
 
-    /** This process takes the clients of another one. */
+    /** Records that this process is taking over from another process. */
     void replacesAnother() {
         replacing = true;
     }
@@ -87,13 +99,14 @@ public final class Readiness implements MembershipEvents, Feature {
         context.addProblems(() -> problem.check().stream().toList());
     }
 
-    /** The start of all other features is complete. */
+    /** Called after all other features have started. */
     @Override
     public void start() {
         beginToAsk();
         startedNanos = nanoTime.getAsLong();
         started = true;
-        // Its time runs from now: without a cluster, nothing reads the status until a user does.
+        // Start the grace period after which isolation is reported as a problem. It begins with the first check(),
+        // which might otherwise not run until a user requests the status.
         problem.check();
         isolation
                 .get()
@@ -101,7 +114,7 @@ public final class Readiness implements MembershipEvents, Feature {
                         why -> log.info("not ready for clients yet: no announced application is known, and {}", why));
     }
 
-    /** Backends can answer only once it has found other members, perhaps long after the start. */
+    /** Restarts the wait for announcements when the first other member is found, which may be long after startup. */
     @Override
     public void viewChanged(ClusterView view) {
         boolean hasAnother = view.members().size() > 1;
@@ -109,7 +122,8 @@ public final class Readiness implements MembershipEvents, Feature {
         if (!joined || (firstOther && !replacing)) {
             beginToAsk();
         } else if (firstOther) {
-            // Only the short wait: the process before this one would not wait for a second long one.
+            // During a handover, restart only the short wait for further backends. Also restarting the long wait for
+            // the first backend could delay readiness until the old process gives up on the handover.
             servingSinceNanos = nanoTime.getAsLong();
         }
         joined = true;
@@ -122,7 +136,7 @@ public final class Readiness implements MembershipEvents, Feature {
         servingSinceNanos = now;
     }
 
-    /** No new clients are accepted from now on. */
+    /** Reports the load balancer as draining, so that it gets no new clients. */
     @Override
     public void leave() {
         draining = true;
@@ -133,12 +147,15 @@ public final class Readiness implements MembershipEvents, Feature {
         leave();
     }
 
-    /** Why it is alone without announced applications, also after it has stopped waiting. Empty while it starts or drains. */
+    /**
+     * Returns why this load balancer is isolated, meaning alone and without announced applications. It may be isolated
+     * even after it has become ready. Returns empty if it is not isolated, or is starting or draining.
+     */
     Optional<ClusterProblem> whyIsolated() {
         return started && !draining ? isolation.get() : Optional.empty();
     }
 
-    /** The reasons why it is not ready; empty if it is. */
+    /** Returns the reasons why the load balancer is not ready, or an empty list if it is ready. */
     public List<String> notReady() {
         if (draining) {
             return List.of("draining");
@@ -147,17 +164,19 @@ public final class Readiness implements MembershipEvents, Feature {
             return List.of("starting");
         }
         if (inNoCluster.getAsBoolean()) {
-            // The next call may come after the join, but before its view.
+            // Reset the timers that limit the wait for backend announcements, so that they do not run before the join.
+            // viewChanged() resets them too, but a readiness check may come between the join and the first view.
             beginToAsk();
             return List.of("not in a cluster yet");
         }
-        // Before the next check, which passes in a cluster without backends.
+        // Check for isolation before checking whether all backends have answered. An isolated load balancer knows no
+        // backends, so it would trivially pass that check.
         boolean waits = !settled && nanoTime.getAsLong() - startedNanos <= limit(ISOLATION_NANOS);
         Optional<ClusterProblem> isolated = waits ? isolation.get() : Optional.empty();
         if (isolated.isPresent()) {
             return List.of("no announced application is known, and " + isolated.get());
         }
-        // Stays true: a backend that joins later does not make the load balancer unready.
+        // Once true, 'settled' stays true, so that a backend that joins later does not make the load balancer unready.
         settled = settled || answered.getAsBoolean() || hasAskedLongEnough();
         if (!settled) {
             return List.of("backends are still being asked for their applications");
@@ -167,7 +186,8 @@ public final class Readiness implements MembershipEvents, Feature {
             if (!missing.isEmpty()) {
                 return missing;
             }
-            // Stays true: the old certificates are served until a renewed one is in use.
+            // Wait for certificates only once. During later certificate changes the load balancer stays ready, because
+            // it serves the old certificate until the new one is in use.
             certified = true;
         }
         return obstacles.get();
@@ -178,7 +198,8 @@ public final class Readiness implements MembershipEvents, Feature {
         if (serves.getAsBoolean()) {
             return now - servingSinceNanos > SETTLE_NANOS;
         }
-        // If the first answer is late, the others are late too, and get their time after it.
+        // No application can be served yet, so keep resetting this timer. It measures the short wait for further
+        // backends, which should start only when the first application can be served.
         servingSinceNanos = now;
         return now - askingSinceNanos > limit(SETTLE_WITHOUT_ROUTES_NANOS);
     }

@@ -10,7 +10,11 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Ends the routes, leases and requests of credentials that no longer count. The cluster port closes their connections and tunnels. Thread-safe. */
+/**
+ * Removes the routes and leases that were announced with credentials that are no longer valid, and aborts the affected
+ * requests. The cluster connections and tunnels of revoked members are closed elsewhere, by the cluster port.
+ * Thread-safe.
+ */
 final class Revocations {
     private final Predicate<MemberFacts> admitted;
     private final ControlLoop control;
@@ -24,16 +28,19 @@ final class Revocations {
         this.proxy = proxy;
     }
 
-    /** Call it before the control loop starts, so that nothing of an earlier run is served without a valid credential. */
+    /**
+     * Makes the registry and the leases accept only holders of valid credentials. Call this before the control loop
+     * starts, or applications restored from disk could be served despite a revoked credential.
+     */
     void begin(Registry registry) {
         registry.admitOnly(admitted);
         leases.admitOnly(admitted);
     }
 
-    /** Call it after a revocation or a rotation. Returns at once. */
+    /** Reapplies the admission check after a revocation or rotation. Does not block. */
     void enforce() {
         Set<InetSocketAddress> removed = new HashSet<>();
-        // The connections end after the routes, or clients would open new ones.
+        // Remove the routes before closing the connections, or clients would simply reconnect.
         var unused = control.change(registry -> {
                     removed.addAll(registry.admitOnly(admitted));
                     leases.admitOnly(admitted);

@@ -24,7 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Runs the control loop, which opens the ports for clients, and says what keeps it from serving them. Thread-safe. */
+/**
+ * Runs the control loop, which opens the client ports, and reports any reasons why clients cannot be served.
+ * Thread-safe.
+ */
 public final class Routing implements Feature {
     private final ControlLoop control;
     private final ProxyEngine proxy;
@@ -36,7 +39,7 @@ public final class Routing implements Feature {
     private final ClientGate gate;
     private BooleanSupplier caughtUp = () -> true;
 
-    /** The documents whose static backends have their addresses. */
+    /** The latest shared configuration whose static backends have been resolved. */
     private volatile SharedConfig lookedUp = SharedConfig.EMPTY;
 
     private volatile boolean frozen;
@@ -74,7 +77,7 @@ public final class Routing implements Feature {
         caughtUp = context::isCaughtUp;
     }
 
-    /** Begins with what the last run knew. */
+    /** Starts the control loop with the state saved by the previous run. */
     @Override
     public void start() {
         cluster.joined().tunnels().ifPresent(port -> port.accept(proxy.tunnels()::accept));
@@ -91,7 +94,7 @@ public final class Routing implements Feature {
         gate.follow(() -> !frozen && cluster.knowsOthers(), caughtUp, this::applySharedState);
     }
 
-    /** Completed when the proxy uses all that has arrived so far. */
+    /** Returns a future that completes when the proxy uses all shared state received so far. */
     private CompletableFuture<?> applySharedState() {
         SharedConfig latest = config.shared();
         CompletableFuture<?> addresses = latest.staticBackends().equals(lookedUp.staticBackends())
@@ -104,10 +107,10 @@ public final class Routing implements Feature {
     }
 
     /**
-     * Creates the readiness of the load balancer.
+     * Creates the load balancer's readiness check.
      *
-     * @param tls reasons why clients do not get the right certificates yet
-     * @param others the reasons that features have registered
+     * @param tls reasons why the correct certificates cannot be served yet
+     * @param others reasons for not being ready that features have registered
      */
     Readiness readiness(Supplier<List<String>> tls, Supplier<List<String>> others) {
         return new Readiness(
@@ -120,36 +123,45 @@ public final class Routing implements Feature {
                 System::nanoTime);
     }
 
-    /** What is routed now. */
+    /** Returns the current status of the registry. */
     public RegistryStatus registry() {
         return control.status().registry();
     }
 
-    /** Whether all applications in the cluster are known. */
+    /** Returns whether all applications in the cluster are known. */
     public boolean isSettled() {
         return control.status().settled();
     }
 
     private Optional<ClusterProblem> isolation() {
-        // Asks the registry, not the view: after a merge, the registry stays settled until it sees the new members.
+        // Count the members in the registry, which lags behind the cluster view. Just after two clusters merge,
+        // counting those in the view would report readiness before the registry has started waiting for the new
+        // members' applications.
         boolean alone = control.status().registry().members().size() <= 1;
         return alone && needsCluster() ? cluster.membership().flatMap(Membership::whyIsolated) : Optional.empty();
     }
 
-    /** Static applications do not show that it has found its cluster, unless it knows that nothing else was served there. */
+    /**
+     * Returns whether this load balancer still has to learn routes from the cluster, because no endpoint has been
+     * announced yet.
+     *
+     * <p>Returns false for a purely static setup: static applications are configured, and the cluster is known to have
+     * had no backends.
+     */
     private boolean needsCluster() {
         boolean onlyStatic = config.hasStaticBackends() && savedBackends.wereNone() && cluster.knowsOthers();
         return !registry().hasAnnouncedEndpoints() && !onlyStatic;
     }
 
     private List<String> cannotServe() {
-        // With static applications, it is of some use, unless the other load balancers have vanished together with the
-        // backends.
+        // Report "not ready" if all backends are unreachable. As an exception, stay ready if there are static
+        // applications to serve, provided that contact with the other load balancers has not been lost too.
         if (registry().isCutOff() && (!registry().hasEndpoints() || cluster.hasLostAllOthers())) {
             return List.of("no announced application can be reached");
         }
         Set<String> relayed = cluster.behindBrokenLinks();
-        // Another load balancer relays their messages then, so it reaches them and can take the clients.
+        // Report not ready if all backends are reachable only through messages relayed by another load balancer. That
+        // load balancer has working links to the backends, so clients should go there instead.
         if (!relayed.isEmpty() && registry().isOnlyAnnouncedBy(relayed)) {
             return List.of("the links to all backends are broken");
         }
@@ -159,14 +171,17 @@ public final class Routing implements Feature {
                 .orElse(List.of());
     }
 
-    /** Freezes the routes for the requests in flight. */
+    /** Stops updating the routes, so that in-flight requests can finish with the current routes during shutdown. */
     @Override
     public void leave() {
         frozen = true;
         control.close();
     }
 
-    /** Clients that wait are still accepted. */
+    /**
+     * Stops updating the routes. The {@code ClientGate} keeps running, so that clients that it is holding back are
+     * still accepted.
+     */
     @Override
     public void release() {
         leave();

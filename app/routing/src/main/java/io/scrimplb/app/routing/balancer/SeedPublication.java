@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 public final class SeedPublication implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SeedPublication.class);
     private static final String AUTO = "auto";
-    /** Time between two checks of the host's addresses, which take less than a millisecond. */
+    /** Interval at which the host's addresses are polled. A poll takes less than a millisecond. */
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
     private final LoadedConfig loaded;
@@ -60,7 +60,7 @@ public final class SeedPublication implements AutoCloseable {
         return new SeedPublication(loaded, provider, cluster, ownSeed(loaded.config(), cluster), metrics);
     }
 
-    /** Does nothing if the source is read-only, or after {@link #withdraw}. */
+    /** Starts publishing, unless the source is read-only or {@link #withdraw} has been called. */
     synchronized void start() {
         if (ended) {
             return;
@@ -86,12 +86,12 @@ public final class SeedPublication implements AutoCloseable {
                         .increment());
     }
 
-    /** How publishing goes; empty if the source is read-only, or before {@link #start}. */
+    /** Returns the publication status, or empty if the source is read-only or {@link #start} has not been called. */
     synchronized Optional<SeedPublisher.Status> status() {
         return publisher.map(SeedPublisher::status);
     }
 
-    /** Removes the address from the source, as far as possible. */
+    /** Removes the address from the seed source on a best-effort basis. */
     synchronized void withdraw() {
         ended = true;
         publisher.ifPresent(SeedPublisher::withdraw);
@@ -104,8 +104,9 @@ public final class SeedPublication implements AutoCloseable {
     }
 
     /**
-     * The address to publish: {@code advertise-address}, or with the resolver {@code auto} the address in the cluster.
-     * Any other resolver is asked again for each publication.
+     * Returns a supplier of the address to publish as a seed. It uses {@code advertise-address} if that is set.
+     * Otherwise it queries the configured resolver on each publication, or uses the cluster address if the resolver is
+     * {@code auto}.
      */
     public static OwnSeed ownSeed(ScrimpConfig config, Supplier<InetSocketAddress> cluster) throws StartException {
         String resolver = config.seedSource().resolver();
@@ -121,7 +122,8 @@ public final class SeedPublication implements AutoCloseable {
                     ? ClusterAddress.search(config)
                             .map(search -> following(first.getAddress(), port, search))
                             .orElse(() -> seed(first.getAddress(), port))
-                    // Without a secret the cluster port is bound to one address, so another one would not work.
+                    // Without a secret, the cluster port is bound to a single address, so only that address can be
+                    // published.
                     : following(() -> cluster.get().getAddress(), port);
         }
         try {
@@ -138,7 +140,7 @@ public final class SeedPublication implements AutoCloseable {
         }
     }
 
-    /** The address of this host, which may change. */
+    /** Returns a seed that tracks changes of this host's address. */
     private static OwnSeed following(InetAddress first, int port, Supplier<Optional<InetAddress>> search) {
         AdvertisedAddress own = AdvertisedAddress.ofThisHost(first, search);
         return following(

@@ -1,9 +1,9 @@
 /**
- * What every load balancer has, and how feature modules add to it.
+ * The components common to all load balancers, and the extension points for feature modules.
  *
- * <p>{@link BalancerCore} creates and connects the common parts. Each {@link FeatureModule} then adds its features, and a {@link
- * BalancerExtension} if it has to take part in what the common parts do. {@code ProxyUpdater} passes the results of the control thread to
- * the proxy, and {@link ActiveConfig} holds the configuration that is in force.
+ * <p>{@link BalancerCore} creates and wires the common components. Each {@link FeatureModule} then adds its features,
+ * and a {@link BalancerExtension} if it needs to hook into those components. {@code ProxyUpdater} passes the results of
+ * the control thread to the proxy, and {@link ActiveConfig} holds the current configuration.
  */
 @NullMarked
 package io.scrimplb.app.routing.balancer;

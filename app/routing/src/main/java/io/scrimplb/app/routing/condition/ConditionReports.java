@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this backend tells the load balancers about itself. Every change is passed on at once; the receiver limits how
- * often it is sent. Thread-safe.
+ * Maintains the condition that this backend reports to the load balancers. Every change is passed immediately to the
+ * receiver, which is responsible for rate limiting. Thread-safe.
  */
 public final class ConditionReports {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionReports.class);
@@ -30,7 +30,7 @@ public final class ConditionReports {
     private final Consumer<BackendCondition> receiver;
     private Set<String> announced = Set.of();
 
-    /** The same names, and the identities of the endpoints. */
+    /** The names of the announced applications and the identities of their endpoints. */
     private Set<String> known = Set.of();
 
     private final Set<String> notReady = new HashSet<>();
@@ -42,7 +42,7 @@ public final class ConditionReports {
     private boolean leaving;
     private Optional<DrainRequest> request = Optional.empty();
     private long lastNumber;
-    /** When the applications that drain were last changed. */
+    /** When the set of draining applications last changed. */
     private Instant drainedSince = Instant.EPOCH;
 
     private Optional<HostLoad> load = Optional.empty();
@@ -53,10 +53,10 @@ public final class ConditionReports {
     }
 
     /**
-     * Sets what is announced. What is known of others is forgotten. The other methods take the name of an application, or the identity of
-     * one endpoint.
+     * Sets the announced endpoints and discards the state of all other endpoints. The other methods of this class
+     * accept either an application name or an endpoint identity.
      *
-     * @param identities as {@link Application#identity()}
+     * @param identities values of {@link Application#identity()}
      */
     public synchronized void announced(Collection<String> identities) {
         announced = identities.stream().map(Application::nameIn).collect(Collectors.toUnmodifiableSet());
@@ -66,7 +66,10 @@ public final class ConditionReports {
         send();
     }
 
-    /** Whether an application answers the health checks of this backend. It counts as ready until the first call. */
+    /**
+     * Records whether an application passes this backend's health checks. An application is considered ready until the
+     * first call.
+     */
     public synchronized void ready(String application, boolean ready) {
         boolean changed = ready ? notReady.remove(application) : notReady.add(application);
         if (changed) {
@@ -74,7 +77,10 @@ public final class ConditionReports {
         }
     }
 
-    /** Sets the applications that are not ready whatever their health checks say, such as one whose directory is missing. */
+    /**
+     * Sets the applications that are not ready regardless of their health checks, for example because a directory is
+     * missing.
+     */
     public synchronized void failing(Set<String> names) {
         if (!names.equals(failing)) {
             failing = Set.copyOf(names);
@@ -83,9 +89,10 @@ public final class ConditionReports {
     }
 
     /**
-     * Sets the applications that this member deploys or lets sleep. One that is held counts as ready, whatever else is known.
+     * Sets the applications that this member is deploying or has put to sleep. Load balancers may queue the requests
+     * for such an application. While they do, it is reported as ready even if its health checks fail.
      *
-     * @param failedToStart the exceptions
+     * @param failedToStart applications to report as not ready even during a deployment or sleep
      */
     public synchronized void hold(Map<String, HoldMode> modes, Set<String> failedToStart) {
         if (!modes.equals(holds) || !failedToStart.equals(unstarted)) {
@@ -96,7 +103,10 @@ public final class ConditionReports {
         }
     }
 
-    /** Whether an endpoint may be stopped on purpose: it sleeps, restarts in a deploy, or drains. */
+    /**
+     * Returns whether an endpoint may have been stopped deliberately, because it is sleeping, being redeployed or
+     * draining.
+     */
     public synchronized boolean mayBeStopped(String identity) {
         return isHeld(identity)
                 || allDrained
@@ -108,13 +118,14 @@ public final class ConditionReports {
         return holds.getOrDefault(Application.nameIn(identity), HoldMode.WATCH).holds();
     }
 
-    /** Sets the load of this host. */
     public synchronized void load(HostLoad next) {
         load = Optional.of(next);
         send();
     }
 
-    /** Drains one application, or all, including those that are announced later. */
+    /**
+     * Drains the given application. If none is given, drains all applications, including any that are announced later.
+     */
     public synchronized void drain(Optional<String> application) {
         Set<String> before = draining();
         application.ifPresentOrElse(drained::add, () -> allDrained = true);
@@ -122,7 +133,7 @@ public final class ConditionReports {
         logDrain(before);
     }
 
-    /** Takes {@link #drain} back for one application, or for all. */
+    /** Undoes {@link #drain} for the given application, or for all applications if none is given. */
     public synchronized void undrain(Optional<String> application) {
         Set<String> before = draining();
         if (application.isEmpty()) {
@@ -138,7 +149,10 @@ public final class ConditionReports {
         logDrain(before);
     }
 
-    /** Only changes, since scripts may repeat a request many times. */
+    /**
+     * Logs the set of draining applications if it has changed. A script that repeats the same drain command therefore
+     * does not flood the log.
+     */
     private void logDrain(Set<String> before) {
         if (!draining().equals(before)) {
             LOG.info(draining().isEmpty() ? "all applications are in service" : "out of service: {}", names());
@@ -149,25 +163,25 @@ public final class ConditionReports {
         return String.join(", ", new TreeSet<>(draining()));
     }
 
-    /** A reminder while applications are out of service; empty if all are in service. */
+    /** Returns a reminder that applications are out of service, or empty if all are in service. */
     public synchronized Optional<Problem> problem() {
         return draining().isEmpty()
                 ? Optional.empty()
                 : Optional.of(RoutingProblem.APPLICATIONS_DRAINED.of(names()).withSince(drainedSince));
     }
 
-    /** The backend is about to leave the cluster. */
+    /** Reports that the backend is about to leave the cluster. */
     public synchronized void leave() {
         leaving = true;
         send();
     }
 
-    /** Names of the announced applications. */
+    /** Returns the names of the announced applications. */
     public synchronized Set<String> applications() {
         return announced;
     }
 
-    /** Names of the applications that drain. */
+    /** Returns the names of the draining applications. */
     public synchronized Set<String> draining() {
         return Stream.concat(drained.stream(), allDrained ? announced.stream() : Stream.empty())
                 .collect(Collectors.toUnmodifiableSet());

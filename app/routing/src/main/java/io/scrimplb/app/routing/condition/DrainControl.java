@@ -6,22 +6,25 @@ import java.util.Set;
 /**
  * Drains the applications of this backend on request. Thread-safe.
  *
- * @param reports what the backend tells the load balancers
- * @param tracker what they answer
+ * @param reports sends drain requests to the load balancers
+ * @param tracker collects the load balancers' responses
  */
 public record DrainControl(ConditionReports reports, DrainTracker tracker) {
-    /** Names of the applications that this backend announces. */
+    /** Returns the names of the applications that this backend announces. */
     public Set<String> applications() {
         return reports.applications();
     }
 
-    /** Lets load balancers send no more requests to one application, or to all, until {@link #undrain}. */
+    /**
+     * Tells the load balancers to stop sending requests to the given application until {@link #undrain} is called. An
+     * empty argument selects all applications.
+     */
     public DrainStatus drain(Optional<String> application) {
         reports.drain(application);
         return tracker.status();
     }
 
-    /** Lets load balancers use one application, or all, again. */
+    /** Puts the given application back into service. An empty argument selects all applications. */
     public DrainStatus undrain(Optional<String> application) {
         reports.undrain(application);
         return tracker.status();

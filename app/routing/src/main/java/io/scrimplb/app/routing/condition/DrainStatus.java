@@ -5,15 +5,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * How far the applications of a backend have drained.
+ * The drain progress of a backend's applications.
  *
- * @param applications names of those that drain
- * @param inFlight requests and sessions of all load balancers by application, only those above 0
- * @param needed names of applications of a leaving backend that still get requests, because there is no other endpoint
+ * @param applications names of the draining applications
+ * @param inFlight the number of requests and sessions per application, summed over all load balancers; zero counts are
+ *     omitted
+ * @param needed names of a leaving backend's applications that still get requests because they have no other endpoint
  * @param loadBalancers names of the connected load balancers
- * @param unanswered names of those that have not answered yet
- * @param unreachable names of load balancers that have vanished from the cluster, and may still send requests
- * @param streams those of {@code inFlight} that last, such as WebSockets
+ * @param unanswered names of the load balancers that have not responded yet
+ * @param unreachable names of the load balancers that have dropped out of the cluster and may still send requests
+ * @param streams how many of the {@code inFlight} requests are long-lived, such as WebSockets
  */
 public record DrainStatus(
         Set<String> applications,

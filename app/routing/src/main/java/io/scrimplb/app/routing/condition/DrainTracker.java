@@ -18,23 +18,30 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** What load balancers answer to this backend while it drains or holds. Thread-safe. */
+/**
+ * Collects the load balancers' responses when this backend asks them to drain its applications or to hold back client
+ * requests. Thread-safe.
+ */
 public final class DrainTracker {
     /**
-     * Time after which a leaving backend does not wait for a load balancer that has not answered, or that has no other
-     * endpoint for an application.
+     * How long a leaving backend waits for a load balancer that has not responded or that has no other endpoint for an
+     * application.
      */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private List<Member> loadBalancers = List.of();
     private final Map<String, DrainProgress> answers = new HashMap<>();
 
-    /** Names of load balancers that have left, by the id of each one that has not answered since. It will say whether they have stopped. */
+    /**
+     * Tracks load balancers that have left the cluster view. They may have shut down or may merely be unreachable. The
+     * remaining load balancers say which in their next responses. Until a remaining load balancer has responded, its ID
+     * maps to the names of the departed ones.
+     */
     private final Map<String, List<String>> departed = new HashMap<>();
 
     private Optional<DrainRequest> request = Optional.empty();
 
-    /** Sets what this backend asks for. Answers to other requests are forgotten. */
+    /** Sets this backend's current request and discards the responses to earlier requests. */
     public synchronized void asked(Optional<DrainRequest> next) {
         if (!next.equals(request)) {
             request = next;
@@ -103,7 +110,10 @@ public final class DrainTracker {
                 streams);
     }
 
-    /** The answers to the present request about an application that it holds. */
+    /**
+     * Returns the usage that the load balancers report for an application. The application must be named in this
+     * backend's current drain request.
+     */
     public synchronized FleetUsage usage(String application) {
         List<FleetUsage.Answer> usage = new ArrayList<>();
         List<String> unanswered = new ArrayList<>();
@@ -124,12 +134,14 @@ public final class DrainTracker {
     }
 
     /**
-     * Waits until this backend can leave: until nothing is in flight that could be interrupted. Returns at once if there
-     * is no load balancer.
+     * Waits until this backend can leave without interrupting in-flight requests. Returns immediately if there is no
+     * load balancer.
      *
-     * @param tunnelled whether requests come through a tunnel. They would be cut, so it also waits for those of an application that has
-     *     no other endpoint
-     * @return what is still in flight when the time is up
+     * <p>An application without other endpoints keeps receiving requests, so it is normally awaited only briefly. With
+     * a tunnel it is awaited up to the limit, because leaving would abort its requests.
+     *
+     * @param tunnelled whether requests arrive through a tunnel
+     * @return the final status, including any requests still in flight at the timeout
      */
     public synchronized DrainStatus awaitLeave(Duration limit, BooleanSupplier tunnelled) throws InterruptedException {
         long start = System.nanoTime();

@@ -9,10 +9,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What all load balancers say about the endpoints that this member has for one application.
+ * The usage of this member's endpoints for one application, as reported by all load balancers.
  *
- * @param unanswered names of the load balancers that have not answered the member's last request
- * @param unreachable names of those that have vanished from the cluster, and may still send requests
+ * @param unanswered names of the load balancers that have not responded to the member's latest request
+ * @param unreachable names of the load balancers that have dropped out of the cluster and may still send requests
  */
 public record FleetUsage(List<Answer> answers, List<String> unanswered, List<String> unreachable) {
     /** The usage of a load balancer that does not serve the application. */
@@ -21,32 +21,32 @@ public record FleetUsage(List<Answer> answers, List<String> unanswered, List<Str
     /** The answer of the load balancer with this id and name. */
     public record Answer(String id, String name, ApplicationUsage usage) {}
 
-    /** Whether there is a load balancer, and all have answered. */
+    /** Returns whether there is at least one load balancer and every load balancer has responded. */
     public boolean isComplete() {
         return unanswered.isEmpty() && !answers.isEmpty();
     }
 
-    /** Requests and TCP sessions that wait for an endpoint. */
+    /** Returns the number of requests and TCP sessions that are waiting for an endpoint. */
     public int waiting() {
         return answers.stream().mapToInt(answer -> answer.usage().waiting()).sum();
     }
 
-    /** Requests in flight to some endpoints, without the streams. */
+    /** Returns the number of in-flight requests to the matching endpoints, excluding streams. */
     public int requests(Predicate<OfEndpoint> which) {
         return endpoints().filter(which).mapToInt(OfEndpoint::requests).sum();
     }
 
-    /** WebSockets and other streams to some endpoints. */
+    /** Returns the number of WebSockets and other streams to the matching endpoints. */
     public int streams(Predicate<OfEndpoint> which) {
         return endpoints().filter(which).mapToInt(OfEndpoint::streams).sum();
     }
 
-    /** Each endpoint once for each load balancer. */
+    /** Returns one entry per endpoint and load balancer. */
     public Stream<OfEndpoint> endpoints() {
         return answers.stream().flatMap(answer -> answer.usage().endpoints().stream());
     }
 
-    /** Names of the load balancers that have no such endpoint. */
+    /** Returns the names of the load balancers that have no matching endpoint. */
     public List<String> lacking(Predicate<OfEndpoint> wanted) {
         return answers.stream()
                 .filter(answer -> answer.usage().endpoints().stream().noneMatch(wanted))
@@ -54,7 +54,7 @@ public record FleetUsage(List<Answer> answers, List<String> unanswered, List<Str
                 .toList();
     }
 
-    /** Whether any load balancer remembers this about a version. */
+    /** Returns whether any load balancer has recorded the given state for a version. */
     public boolean remembers(String version, VersionState state) {
         return answers.stream().anyMatch(answer -> answer.usage().versions().get(version) == state);
     }

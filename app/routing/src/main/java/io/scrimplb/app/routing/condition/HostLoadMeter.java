@@ -14,25 +14,30 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the load of this host. On Linux it reads {@code /proc}, because the values of the JDK are about the control
- * group of this process, and the applications run in others. There, and in {@code MemFree}, the page cache counts as
- * used memory, although the kernel gives it back to applications. Not thread-safe.
+ * Measures the load of this host. Not thread-safe.
+ *
+ * <p>On Linux, this class reads {@code /proc}. The JDK's figures cover only this process's cgroup, and so miss the
+ * applications.
+ *
+ * <p>Free memory is taken from {@code MemAvailable}, which unlike {@code MemFree} includes the reclaimable page cache.
  */
 public final class HostLoadMeter {
     private static final Pattern CPU = Pattern.compile("cpu +([0-9 ]+)");
     private static final Pattern CORE = Pattern.compile("(?m)^cpu[0-9]");
     private static final Pattern TOTAL = Pattern.compile("(?m)^MemTotal: +([0-9]+) kB");
     private static final Pattern AVAILABLE = Pattern.compile("(?m)^MemAvailable: +([0-9]+) kB");
-    /** Enough for the first line of {@code stat}, and for the first lines of {@code meminfo}. */
+    /**
+     * Number of bytes to read, which covers the first line of {@code stat} and the first few lines of {@code meminfo}.
+     */
     private static final int HEAD_BYTES = 512;
-    /** Position of the idle time in the first line of {@code stat}, and of the time spent waiting for disks. */
+    /** Index of the idle time in the first line of {@code stat}. The I/O wait time follows it. */
     private static final int IDLE = 3;
 
     private static final int IO_WAIT = 4;
-    /** Time of virtual machines follows. It is contained in the others. */
+    /** Number of CPU time fields to sum. The remaining fields hold guest time, which is already included. */
     private static final int FIELDS = 8;
 
-    /** Below this share of its processors, a host is measured only every fifth second. */
+    /** CPU utilization below which the host is measured only every five seconds. */
     private static final double IDLE_CPU = 0.2;
 
     private static final int IDLE_SKIPS = 4;
@@ -67,7 +72,9 @@ public final class HostLoadMeter {
         }
     }
 
-    /** As {@link #measure}, for a caller that comes every second. Measures less often while the host has little to do. */
+    /**
+     * Like {@link #measure}, but skips measurements while the host is mostly idle. Should be called once per second.
+     */
     public Optional<HostLoad> measureIfDue() {
         if (skips > 0) {
             skips--;
@@ -78,7 +85,7 @@ public final class HostLoadMeter {
         return load;
     }
 
-    /** The load since the last call; empty for the first call. */
+    /** Returns the load since the previous call, or empty on the first call. */
     public Optional<HostLoad> measure() {
         double cpu = cpu();
         long[] bytes = memory();
@@ -110,7 +117,7 @@ public final class HostLoadMeter {
         return share;
     }
 
-    /** Used and total memory, bytes. */
+    /** Returns the used and total memory in bytes. */
     private long[] memory() {
         String head = head(memory);
         Matcher total = TOTAL.matcher(head == null ? "" : head);

@@ -30,17 +30,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the backends tell this load balancer about themselves. Passes it on to their endpoints, and answers those that
- * drain or hold. Thread-safe.
+ * Receives the conditions that backends report to this load balancer and applies them to the proxy's endpoints. Also
+ * responds when a backend asks to drain an application or to hold back its client requests. Thread-safe.
  */
 public final class MemberConditions implements MembershipEvents, Feature {
-    /** Time between two looks at what is in flight to a backend that drains. */
+    /** Interval at which the in-flight requests of a draining backend are polled. */
     private static final Duration PAUSE = Duration.ofMillis(100);
 
-    /** Looks for one request to drain. The backend repeats the request before they are used up. */
+    /** Maximum number of polls per drain request. The backend resends its request before this limit is reached. */
     private static final int LOOKS = 20;
 
-    /** Time for which the holds of a backend outlast it. The registry has noticed by then which of its endpoints are gone. */
+    /**
+     * Client requests are held back while an application is paused or asleep. If its backend leaves the cluster, they
+     * are released after this delay. The delay gives the registry time to detect which endpoints are gone.
+     */
     private static final Duration HOLD_AFTER_LEAVE = Duration.ofSeconds(3);
 
     private final Worker worker = Worker.named("drains");
@@ -50,21 +53,24 @@ public final class MemberConditions implements MembershipEvents, Feature {
     /** The last condition of each backend, by id. */
     private final Map<String, BackendCondition> conditions = new HashMap<>();
 
-    /** The names that members have in the proxy's spec, by id. */
+    /** Maps member IDs to the names used in the proxy's spec. */
     private Map<String, String> handles = Map.of();
 
-    /** Grows with each request to drain, so that only the last one is followed. By id of the backend. */
+    /**
+     * A generation counter per backend ID. Each drain request increments it, which stops the polling for earlier
+     * requests.
+     */
     private final Map<String, Integer> turns = new HashMap<>();
 
-    /** Ids of the backends that the orchestrator removes. */
+    /** IDs of the backends that the orchestrator is removing. */
     private final Set<String> retired = new HashSet<>();
 
-    /** Applications for which the check of an operator counts, and not what their members find. */
+    /** Applications for which an operator's health check overrides the health reported by members. */
     private Set<String> overruled = Set.of();
 
     /**
-     * @param endpoints of the proxy
-     * @param answers gets an answer for a backend's id; must not block
+     * @param endpoints the proxy's receiver for member reports
+     * @param answers sends a response to the backend with the given ID; must not block
      */
     public MemberConditions(MemberReports endpoints, BiConsumer<String, DrainProgress> answers) {
         this.endpoints = endpoints;
@@ -73,7 +79,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
         endpoints.onSleeperWanted(handle -> worker.execute(() -> answerNow(handle)));
     }
 
-    /** Sets where to learn what is decided about the versions of an application. */
+    /** Sets the source of the applications' rollout state. */
     public void useRollouts(Supplier<List<ApplicationStatus>> applications) {
         usage = new UsageAnswers(
                 endpoints,
@@ -94,18 +100,22 @@ public final class MemberConditions implements MembershipEvents, Feature {
         worker.close();
     }
 
-    /** A backend told how it is doing. */
+    /** Called when a backend reports its condition. */
     @Override
     public synchronized void conditionChanged(Member backend, BackendCondition condition) {
         conditions.put(backend.id(), condition);
-        // Unknown until just before the first routing table with this member. Then the condition follows.
+        // Pass the condition to the proxy, which identifies members by handle. A new member may not have a handle yet.
+        // In that case, known() passes the condition on later.
         String handle = handles.get(backend.id());
         if (handle != null) {
             passOn(backend.id(), handle, condition);
         }
     }
 
-    /** Drains a backend as if it had asked for it, until it leaves the cluster. Idempotent. */
+    /**
+     * Drains a backend as if the backend had requested the drain itself. The drain lasts until the backend leaves the
+     * cluster. Idempotent.
+     */
     public synchronized void retire(Member backend) {
         if (retired.add(backend.id())) {
             BackendCondition silent = new BackendCondition(Optional.empty(), Set.of(), Optional.empty());
@@ -113,7 +123,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
         }
     }
 
-    /** Names of the applications that are being deployed, or that sleep while requests wait for them. Sorted. */
+    /** Returns the sorted names of the applications that are being deployed, or are asleep with requests waiting. */
     public synchronized Set<String> held() {
         Set<String> names = new TreeSet<>();
         conditions.forEach((id, condition) -> {
@@ -125,12 +135,12 @@ public final class MemberConditions implements MembershipEvents, Feature {
         return names;
     }
 
-    /** The load that a backend has told last. */
+    /** Returns the load most recently reported by a backend. */
     public synchronized Optional<HostLoad> hostLoad(String id) {
         return Optional.ofNullable(conditions.get(id)).flatMap(BackendCondition::load);
     }
 
-    /** Forgets what members said that left the cluster. */
+    /** Discards the conditions of members that have left the cluster. */
     @Override
     public synchronized void viewChanged(ClusterView view) {
         conditions.forEach((id, last) -> {
@@ -146,7 +156,10 @@ public final class MemberConditions implements MembershipEvents, Feature {
         turns.keySet().removeIf(id -> view.member(id).isEmpty());
     }
 
-    /** Ends the holds of a backend that is gone. Nobody else would. */
+    /**
+     * Stops queuing client requests for a backend that has left the cluster. Normally the backend itself says when
+     * queuing should end, but it can no longer do so.
+     */
     private synchronized void release(String id, BackendCondition last) {
         String handle = handles.get(id);
         if (handle != null && !conditions.containsKey(id)) {
@@ -154,7 +167,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
         }
     }
 
-    /** A request waits for an endpoint that sleeps. */
+    /** Notifies a backend immediately that a request is waiting for one of its sleeping endpoints. */
     private synchronized void answerNow(String handle) {
         conditions.forEach((id, condition) -> {
             if (handle.equals(handles.get(id))) {
@@ -163,7 +176,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
         });
     }
 
-    /** Sets the names that members have in the proxy's spec, by id. */
+    /** Sets the mapping from member IDs to the names used in the proxy's spec. */
     public synchronized void known(Map<String, String> next) {
         if (next.equals(handles)) {
             return;
@@ -179,7 +192,10 @@ public final class MemberConditions implements MembershipEvents, Feature {
         endpoints.retain(new HashSet<>(next.values()));
     }
 
-    /** Sets the applications whose members check them by settings that an operator has replaced. */
+    /**
+     * Sets the applications whose health check an operator has overridden. The health that members report for these
+     * applications is ignored.
+     */
     public synchronized void overrule(Set<String> applications) {
         if (!applications.equals(overruled)) {
             overruled = Set.copyOf(applications);
@@ -213,13 +229,14 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /**
-     * Finds out what is in flight, and answers. Repeats that while the backend waits for a change, until it is heard again.
+     * Tells a backend how many client requests are in flight to it. This method keeps polling while the backend is
+     * waiting for that number to change. The backend's next drain request ends the polling.
      *
-     * @param last the last answer to this request; null for none
+     * @param last the previous response to this drain request, or null
      */
     private void poll(
             String id, String handle, DrainRequest request, int turn, int left, @Nullable DrainProgress last) {
-        // Event loops must not wait for the locks of others.
+        // Switch to the worker thread, because an event loop must not block on a lock.
         endpoints.remainingWork(
                 handle,
                 work -> worker.execute(() -> {

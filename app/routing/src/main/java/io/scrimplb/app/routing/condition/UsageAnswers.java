@@ -19,9 +19,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Translates between the holds of a backend and the proxy. Thread-safe.
+ * Converts between a backend's messages and the proxy's types. The backend's instructions to pause an application or
+ * put it to sleep go to the proxy, and the proxy's usage figures go to the backend. Thread-safe.
  *
- * @param versions what is remembered about the versions of an upstream
+ * @param versions returns the recorded state of each version of an upstream
  */
 record UsageAnswers(MemberReports endpoints, Function<String, Map<String, VersionState>> versions) {
     static Map<String, Hold> holds(DrainRequest request) {
@@ -38,12 +39,12 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
         return holds;
     }
 
-    /** Whether the backend waits for a change of the answer. */
+    /** Returns whether the backend is waiting for the reported usage to change. */
     static boolean isUrgent(DrainRequest request) {
         return request.holds().containsValue(HoldMode.PAUSE) || request.holds().containsValue(HoldMode.SWITCH);
     }
 
-    /** As {@link MemberConditions#held}, for one backend. */
+    /** Computes {@link MemberConditions#held} for a single backend. */
     List<String> held(String handle, DrainRequest request) {
         List<String> names = new ArrayList<>();
         endpoints.usage(handle, request.holds().keySet()).forEach((name, found) -> {
@@ -55,7 +56,10 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
         return names;
     }
 
-    /** The usage of all applications that a request names. Also tries the endpoints that the backend wants to switch to. */
+    /**
+     * Returns the usage of all applications named in a request. Also probes the endpoints that the backend wants to
+     * switch to.
+     */
     Map<String, ApplicationUsage> to(String handle, DrainRequest request) {
         Set<String> names = new HashSet<>(request.holds().keySet());
         request.applications().forEach(drained -> names.add(Application.nameIn(drained)));

@@ -1,7 +1,8 @@
 /**
- * How backends are doing. A backend measures the load of its host, and knows which of its applications drain or do not
- * answer ({@link io.scrimplb.app.routing.condition.ConditionReports}). A load balancer passes that on to the endpoints, without a
- * new routing table ({@link io.scrimplb.app.routing.condition.MemberConditions}), and answers how much it still has in flight.
+ * Reporting of backend conditions. A backend reports the load of its host and which of its applications are draining or
+ * unresponsive ({@link io.scrimplb.app.routing.condition.ConditionReports}). A load balancer applies the report to its
+ * endpoints without rebuilding the routing table ({@link io.scrimplb.app.routing.condition.MemberConditions}), and
+ * responds with the number of requests still in flight.
  */
 @NullMarked
 package io.scrimplb.app.routing.condition;

@@ -41,9 +41,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Tells in a few lines what an operator's change does to the present applications. What matters most comes first. */
+/**
+ * Summarizes how an operator's change would affect the current applications, listing the most important effects first.
+ */
 public final class ChangeEffects {
-    /** Further lines that take nothing away are only counted. */
+    /** Maximum number of non-disruptive effects to list. Further effects are only counted. */
     static final int MAX_LINES = 20;
 
     /** Protocols of applications whose requests the load balancer does not see. */
@@ -67,8 +69,8 @@ public final class ChangeEffects {
     }
 
     /**
-     * Settings that the present applications cannot have, because their requests are not read. The proxy would not serve them, or would skip
-     * a filter that is meant to protect them.
+     * Returns an error for each setting that an existing TCP, TLS or UDP application cannot use. If such a setting were
+     * accepted, the proxy would either stop serving the application or skip a filter meant to protect it.
      */
     public static List<String> misfits(SharedConfig changed, RegistryStatus known) {
         Stream<String> ofUdp = known.applications().stream()
@@ -87,7 +89,7 @@ public final class ChangeEffects {
         return Stream.concat(ofHttp, ofUdp).toList();
     }
 
-    /** The effects of replacing one configuration by another. Call it once. */
+    /** Returns the effects of replacing {@code before} with {@code after}. May be called only once per instance. */
     public Effects of(SharedConfig before, SharedConfig after) {
         Set<String> names = new TreeSet<>(Difference.keys(before.applications(), after.applications()));
         boolean ofAll = !before.members().equals(after.members());
@@ -255,7 +257,7 @@ public final class ChangeEffects {
     private Map<String, String> values(ApplicationDefaults defaults, String application) {
         Map<String, String> values = new LinkedHashMap<>();
         for (EffectiveValue value : defaults.values(application, own(application), ValueOrigin.DEFAULT)) {
-            // A new filter brings keys that it does not set.
+            // Skip unset keys. Otherwise, they would show up as changes whenever a filter is added.
             if (!value.text().equals(EffectiveValue.NOT_SET)) {
                 values.put(value.path(), value.text());
             }
@@ -284,8 +286,8 @@ public final class ChangeEffects {
         List<FilterSpec> filters = filters(after, application, own(application));
         List<FilterSpec> oldFilters = filters(before, application, own(application));
         if (!filters.equals(oldFilters)) {
-            // The trial with the registry sees only those that are there. One that comes later would be public from its
-            // first request.
+            // Warn if the change removes a protective filter from an application that is not running yet. Running
+            // applications are skipped here, because simulating the change produces the same warning for them.
             if (!application.isEmpty()
                     && known.applications().stream()
                             .noneMatch(one -> one.name().equals(application)

@@ -42,8 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns events into changes of the proxy: mailbox → registry → spec → swap. All work happens on one thread, which
- * survives every exception. Posting an event is thread-safe and returns at once.
+ * Applies events to the proxy. Events are queued in a mailbox and update the registry, from which a new spec is derived
+ * and swapped into the proxy. All work runs on a single thread, which survives any exception. Posting an event is
+ * thread-safe and does not block.
  */
 public final class ControlLoop implements MembershipEvents, RegistryAccess, AutoCloseable {
     /**
@@ -53,7 +54,10 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
      * @param retryInterval time until a failed swap or bind is retried; positive
      */
     public record Timing(Duration swapInterval, Duration retryInterval) {
-        /** 20 ms, so that a hundred joins in a second cause at most fifty swaps, and 5 s. */
+        /**
+         * Returns a swap interval of 20 ms and a retry interval of 5 s. A hundred joins in one second thus cause at
+         * most fifty swaps.
+         */
         public static Timing defaults() {
             return new Timing(Duration.ofMillis(20), Duration.ofSeconds(5));
         }
@@ -77,31 +81,34 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     private final Thread thread;
     private final AtomicBoolean started = new AtomicBoolean();
 
-    /** Applies the last announcement that this load balancer has made before the start. */
+    /** Applies the latest announcement that this load balancer made before the loop was started. */
     private volatile Predicate<Registry> ownAtStart = known -> false;
 
     private volatile ProxySpec inForce = ProxySpec.empty();
 
-    /** Whether the output needs the spec even if it has not changed. */
+    /** Whether the next spec must be passed to {@code output} even if it equals the previous one. */
     private boolean wanted = true;
 
-    /** Whether the proxy may be missing changes because of a failure. The next successful swap clears this flag. */
+    /**
+     * Whether a failure may have left the proxy with an outdated spec. Cleared when a spec is next applied
+     * successfully.
+     */
     private boolean behind;
 
     private Set<String> unbound = Set.of();
     private Map<String, Claims> certificateHosts = Map.of();
-    /** The last refusals that each backend got. */
+    /** The refusals most recently sent to each backend. */
     private Map<String, List<String>> refusals = Map.of();
 
-    /** Wait until the changes so far are in force. */
+    /** Futures to complete once all changes made so far have taken effect. */
     private final List<CompletableFuture<ControlStatus>> waiting = new ArrayList<>();
 
     private volatile ControlStatus status = ControlStatus.EMPTY;
 
     /**
-     * @param registry no other thread may use it from now on
-     * @param output gets the results
-     * @param timing minimum time between swaps
+     * @param registry the registry, which no other thread may use afterwards
+     * @param output receives the results
+     * @param timing the swap and retry intervals
      * @param clock the registry's clock
      */
     public ControlLoop(Registry registry, ControlOutput output, Timing timing, Clock clock) {
@@ -114,14 +121,16 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Applies the first spec on the calling thread, then starts the control thread. Events may be posted before.
+     * Applies the first spec on the calling thread, then starts the control thread. Events may be posted before this
+     * call.
      *
-     * @param policy in force from the start
-     * @param savedBackends backends that an earlier run of this process knew; served until the cluster says otherwise
+     * @param policy the initial policy
+     * @param savedBackends backends saved by a previous run, which are served until the cluster provides newer
+     *     information
      * @param leased applications that were announced without a backend process
-     * @param material certificates of TLS listeners
-     * @return what the proxy had to leave out, such as a port that is in use
-     * @throws IllegalStateException if it was started before
+     * @param material the certificates for TLS listeners
+     * @return the parts of the spec that the proxy could not apply, such as a port that is in use
+     * @throws IllegalStateException if the loop has already been started
      */
     public List<SpecProblem> start(
             RegistryPolicy policy,
@@ -136,9 +145,10 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         registry.staticApplications(staticApplications);
         registry.restore(savedBackends);
         registry.restoreLeased(leased);
-        // Otherwise the first spec would close the protected paths of this load balancer's own applications.
+        // Register this load balancer's own applications before the first spec is built. Otherwise, the applications
+        // would seem to have disappeared, and the spec would block their protected paths.
         var unused = ownAtStart.test(registry);
-        // Before the first spec, so that no client sees a self-signed certificate while there is a better one.
+        // Set the certificates before the first spec, so that no client gets a self-signed certificate unnecessarily.
         registry.material(material);
         List<SpecProblem> problems = swap();
         publish();
@@ -156,20 +166,22 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         mailbox.announced(member, announcement, facts);
     }
 
-    /** Takes an announcement of this load balancer itself; see {@link Registry#self}. */
+    /** Posts this load balancer's own announcement; see {@link Registry#self}. */
     public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
-        // The sender and the receiver have the same clock.
+        // Pass the same time as both send and receive time. This announcement is local, so there is no clock difference
+        // to correct.
         long now = clock.millis();
         Announcement received = announcement.receivedAt(now, now);
         if (started.get()) {
-            // It keeps its place among the announcements, so that an application can pass to a backend without a gap.
+            // Queue this announcement in order with those of other members, so that an application can move from this
+            // load balancer to a backend without downtime.
             mailbox.post(new Mailbox.RegistryEvent(known -> known.self(self, ports)));
             mailbox.announced(self, received, Registry.OWN);
         } else {
             Predicate<Registry> own = known -> known.self(self, ports) | known.announced(self, received, Registry.OWN);
             ownAtStart = own;
-            // Post the announcement as an event too, because another thread may be in start() and miss the field.
-            // Clients are admitted only after this event has been handled.
+            // Also queue the announcement, in case a concurrent start() has already read ownAtStart. The queued event
+            // is handled before any client is admitted.
             mailbox.post(new Mailbox.RegistryEvent(own));
         }
     }
@@ -188,9 +200,9 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Replaces the applications of the configuration file after a reload; see {@link Registry#staticApplications(List, boolean)}.
+     * Replaces the static applications after a reload; see {@link Registry#staticApplications(List, boolean)}.
      *
-     * @return as {@link #change}
+     * @return a future as described in {@link #change}
      */
     public CompletableFuture<ControlStatus> staticApplications(List<StaticBackend> applications, boolean complete) {
         List<StaticBackend> copy = List.copyOf(applications);
@@ -200,7 +212,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     /**
      * Replaces the operator's policy after a reload; see {@link Registry#policy}.
      *
-     * @return as {@link #change}
+     * @return a future as described in {@link #change}
      */
     public CompletableFuture<ControlStatus> policy(RegistryPolicy policy) {
         return change(known -> known.policy(policy));
@@ -212,11 +224,13 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Changes the registry.
+     * Submits a change to the registry.
      *
-     * @param change returns whether the desired state may have changed. Called on the control thread, so it must not block
-     * @return the state in which the change is in force, which may be after a failed swap was retried. Fails with what the change
-     *     throws. Completed on the control thread; never if that ends before
+     * @param change makes the change and returns whether the desired state may have changed. It runs on the control
+     *     thread, so it must not block
+     * @return a future that completes on the control thread once the change has taken effect, which may require
+     *     retrying a failed swap. It fails if {@code change} throws, and never completes if the control thread exits
+     *     first
      */
     @Override
     public CompletableFuture<ControlStatus> change(Predicate<Registry> change) {
@@ -234,7 +248,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         return done;
     }
 
-    /** Runs a short task on the control thread, after the events that wait. */
+    /** Runs a short task on the control thread, after the pending events. */
     public void execute(Runnable task) {
         mailbox.post(new Mailbox.RegistryEvent(known -> {
             task.run();
@@ -242,7 +256,9 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         }));
     }
 
-    /** Gives the output the present spec once more, because something that it adds has changed. */
+    /**
+     * Passes the current spec to the output again. Call this when data that the output adds to the spec has changed.
+     */
     public void applyAgain() {
         mailbox.post(new Mailbox.RegistryEvent(known -> {
             wanted = true;
@@ -250,17 +266,17 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         }));
     }
 
-    /** The spec that the output got last. Callable from any thread. */
+    /** Returns the spec most recently passed to the output. May be called from any thread. */
     public ProxySpec spec() {
         return inForce;
     }
 
-    /** The latest state. Callable from any thread. */
+    /** Returns the latest status. May be called from any thread. */
     public ControlStatus status() {
         return status;
     }
 
-    /** Ends the control thread and waits for it, 2 s at most. The proxy keeps its last spec. Idempotent. */
+    /** Stops the control thread and waits up to 2 s for it to exit. The proxy keeps its last spec. Idempotent. */
     @Override
     public void close() {
         mailbox.close();
@@ -285,7 +301,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
                 }
                 turn(events);
             } catch (InterruptedException e) {
-                // Nobody interrupts this thread; close() uses the mailbox.
+                // No interrupt is expected, because close() signals this thread through the mailbox.
                 LOG.debug("interrupted", e);
             } catch (RuntimeException | Error e) {
                 behind = true;
@@ -345,7 +361,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         pacer.worked(now, now - start);
     }
 
-    /** Handles one event. An event that fails is dropped, but those that follow it are not. */
+    /** Handles one event. An event that throws an exception is dropped without affecting later events. */
     private boolean take(Mailbox.Event event) {
         try {
             if (event instanceof Mailbox.ViewEvent view) {
@@ -440,7 +456,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
             certificateHosts = hosts;
             output.certificateHosts(hosts);
         }
-        // A load balancer that has just founded its cluster is settled too, but its backends are still on their way.
+        // Consider the backend list complete only if at least one application is served. settled() alone is not enough,
+        // because it is trivially true before any backend has joined.
         boolean complete =
                 registry.settled() && known.served() > 0 && registry.spec().equals(inForce);
         output.backendsKnown(registry.backendsToSave(), complete);
@@ -465,7 +482,10 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         return listener instanceof UdpListenerSpec ? "udp" : "tcp";
     }
 
-    /** Updates the status at once for a problem of the cluster; other events update it with the next swap. */
+    /**
+     * Publishes the status immediately if a cluster problem was reported. Other events appear in the status after the
+     * next swap.
+     */
     private void publishClusterProblems(List<Mailbox.Event> events) {
         if (events.stream().anyMatch(Mailbox.ClusterProblemEvent.class::isInstance)) {
             publish();

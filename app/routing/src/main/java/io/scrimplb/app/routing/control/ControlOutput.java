@@ -10,16 +10,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The proxy and everything else that depends on the control loop. Called on the control thread only. */
+/**
+ * Receives the results of the control loop on behalf of the proxy and other components. All methods are called on the
+ * control thread.
+ */
 public interface ControlOutput {
     /**
-     * Applies a spec to the proxy. Applying the present one again retries listeners that could not be bound.
+     * Applies a spec to the proxy. Reapplying the current spec retries listeners that could not be bound.
      *
-     * @return what had to be left out
+     * @return the parts of the spec that could not be applied
      */
     List<SpecProblem> apply(ProxySpec spec);
 
-    /** Whether {@link #apply} opens listeners at all. */
+    /** Returns whether {@link #apply} opens any listeners. */
     default boolean listens() {
         return true;
     }
@@ -27,7 +30,7 @@ public interface ControlOutput {
     /**
      * Checks whether an endpoint accepts connections. Must not block.
      *
-     * @param answer gets the outcome, on any thread
+     * @param answer receives the result; may be called on any thread
      */
     default void check(InetSocketAddress endpoint, Consumer<Boolean> answer) {
         answer.accept(true);
@@ -36,38 +39,42 @@ public interface ControlOutput {
     default void memberChanged(MemberChange change) {}
 
     /**
-     * The names that members have in the specs from now on. Called before {@link #apply}, so that what a member says about its
-     * endpoints holds for their first request.
+     * Receives the members' handles. A handle is the name of a member in the proxy's specs.
      *
-     * @param handles by member id; usually the same as before
-     * @param machineNames the names of their machines, by handle
+     * <p>This is called before {@link #apply}, so that state already reported by a new member, such as draining, can
+     * take effect before its first request.
+     *
+     * @param handles the handles, by member ID; usually unchanged since the previous call
+     * @param machineNames the names of the members' machines, by handle
      */
     default void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {}
 
     /**
-     * The set of hosts that may have a certificate changed. Each of them belongs to an application, is served with TLS,
-     * and is allowed by the operator and the member's token.
+     * Called when the set of hosts eligible for a certificate changes. A host is eligible if it belongs to an
+     * application, is served with TLS, and is allowed by both the operator and the member's token.
      *
-     * @param hosts all of them in lower case, {@code *.example.com} included; never {@code *}. Each has the rights of its owner
+     * @param hosts all eligible hosts in lower case, mapped to the rights of their owners. May include wildcards such
+     *     as {@code *.example.com}, but never {@code *}
      */
     default void certificateHosts(Map<String, Claims> hosts) {}
 
     /**
-     * Backends that the next run of this process should know, so that it can serve their applications at once.
+     * Receives the backends to save, so that their applications can be served immediately after a restart.
      *
-     * @param backends all of them; usually the same as before
-     * @param complete whether all applications in the cluster are known and in force, and one of them has a route and an endpoint
+     * @param backends all backends to save; usually unchanged since the previous call
+     * @param complete whether all applications in the cluster are known and applied, and at least one has a route and
+     *     an endpoint
      */
     default void backendsKnown(List<SavedBackend> backends, boolean complete) {}
 
     /**
-     * The refusals of a backend changed: what it offers and does not get.
+     * Called when the rejected parts of a backend's announcement change.
      *
-     * @param memberId identity of the backend
-     * @param lines one per problem; empty if the backend gets everything
+     * @param memberId the backend's ID
+     * @param lines one line per problem; empty if the whole announcement is accepted
      */
     default void refused(String memberId, List<String> lines) {}
 
-    /** Applications take this much heap from the next spec on. */
+    /** Receives the amount of heap that the applications in the next spec need. */
     default void heapNeeded(long bytes) {}
 }

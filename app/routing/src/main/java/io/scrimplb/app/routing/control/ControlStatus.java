@@ -5,13 +5,13 @@ import io.scrimplb.app.routing.registry.RegistryStatus;
 import java.util.List;
 
 /**
- * The state of the control loop at one moment.
+ * A snapshot of the control loop's state.
  *
- * @param revision of the spec in force, 0 before the first
- * @param registry members and applications
- * @param listeners listeners of the spec
+ * @param revision the revision of the current spec, or 0 before the first spec
+ * @param registry the members and applications
+ * @param listeners the listeners in the spec
  * @param problems all problems of the registry, the proxy and the cluster
- * @param settled whether all applications in the cluster are known and in force; see {@link
+ * @param settled whether all applications in the cluster are known and applied; see {@link
  *     io.scrimplb.app.routing.registry.Registry#settled}
  */
 public record ControlStatus(

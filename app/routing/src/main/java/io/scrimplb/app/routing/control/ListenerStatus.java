@@ -9,7 +9,10 @@ import io.scrimplb.app.routing.registry.ListenPort;
  * @param bound whether it is open
  */
 public record ListenerStatus(ListenPort port, String address, String protocol, boolean bound) {
-    /** The protocol of the UDP port of an https listener. Metrics count it under that listener. */
+    /**
+     * The protocol shown for the UDP port that accompanies an HTTPS listener. In metrics, the traffic on that port is
+     * counted under the HTTPS listener.
+     */
     public static final String HTTP3 = "http3";
 
     /** Returns the name, such as {@code 443} or {@code 51820/udp}, which is also the metric label {@code listener}. */

@@ -15,11 +15,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that wait for the control thread. Posting never blocks. Only the latest announcement of each member is
- * kept, so the size is bounded by the number of members. Thread-safe.
+ * The event queue of the control thread. Posting never blocks. Only the latest announcement of each member is kept, so
+ * the number of queued announcements is bounded by the number of members. Thread-safe.
  */
 final class Mailbox {
-    /** Cluster problems that wait at once. More are dropped, because each is only a line on the status page. */
+    /**
+     * Maximum number of queued cluster problems. Further problems are dropped, which only loses lines on the status
+     * page.
+     */
     private static final int MAX_CLUSTER_PROBLEMS = 100;
 
     sealed interface Event {}
@@ -37,7 +40,7 @@ final class Mailbox {
         final Member member;
         Announcement latest;
         MemberFacts facts;
-        /** Whether a view was posted after it. */
+        /** Whether a cluster view was posted after this announcement. */
         boolean overtaken;
 
         AnnouncementEvent(Member member, Announcement latest, MemberFacts facts) {
@@ -49,7 +52,7 @@ final class Mailbox {
 
     private final Object lock = new Object();
     private List<Event> events = new ArrayList<>();
-    /** The waiting announcement of each member, by member id. */
+    /** The queued announcement of each member, by member ID. */
     private final Map<String, AnnouncementEvent> announcements = new HashMap<>();
 
     private int clusterProblems;
@@ -57,7 +60,8 @@ final class Mailbox {
 
     void view(ClusterView view) {
         synchronized (lock) {
-            // Later announcements must stay behind this view.
+            // A member's new announcement normally replaces its queued one in place. Prevent that for the announcements
+            // queued so far, or a later announcement would be handled before this view.
             announcements.values().forEach(event -> event.overtaken = true);
             post(new ViewEvent(view));
         }
@@ -85,7 +89,7 @@ final class Mailbox {
 
     void material(TlsMaterial material) {
         synchronized (lock) {
-            // Only the latest certificates count.
+            // The new certificates supersede any that are still queued.
             events.removeIf(MaterialEvent.class::isInstance);
             post(new MaterialEvent(material));
         }
@@ -115,16 +119,19 @@ final class Mailbox {
     }
 
     /**
-     * Takes all events. Waits until there is one, or the time is over.
+     * Removes and returns all events, waiting for an event if the mailbox is empty.
      *
-     * @return null once the mailbox is closed; empty after a timeout
+     * @return the events, an empty list on timeout, or null if the mailbox is closed
      */
     @Nullable
     List<Event> take(long timeoutNanos) throws InterruptedException {
         return take(timeoutNanos, event -> true);
     }
 
-    /** Like {@link #take(long)}, but leaves announcements in the mailbox, where newer ones still replace them. */
+    /**
+     * Like {@link #take(long)}, but leaves announcements in the mailbox. They can still be replaced by newer
+     * announcements while they wait.
+     */
     @Nullable
     List<Event> takeOthers(long timeoutNanos) throws InterruptedException {
         return take(timeoutNanos, event -> !(event instanceof AnnouncementEvent));

@@ -35,22 +35,22 @@ final class ProblemTracker {
         return limiter;
     }
 
-    /** Adds a problem of the cluster. The membership has logged it. */
+    /** Adds a cluster problem, which the membership layer has already logged. */
     void fromCluster(ClusterProblem problem, Instant now) {
         fromCluster.report(ClusterProblems.toProblem(problem).withSince(now));
     }
 
-    /** The same for a seed at which the cluster is not found. */
+    /** Adds a problem about a seed at which no cluster was found. The membership layer has already logged it. */
     void notFound(ClusterProblem problem, Instant now) {
         notFound.report(ClusterProblems.toProblem(problem).withSince(now));
     }
 
-    /** Another load balancer has joined, which ends the problems with seeds. */
+    /** Clears the seed problems after another load balancer has joined. */
     void found() {
         notFound.set(List.of());
     }
 
-    /** Replaces the problems of the proxy: what it left out of its last spec. */
+    /** Replaces the proxy's problems, which describe the parts of the latest spec that it could not apply. */
     void fromProxy(List<SpecProblem> problems, Instant now) {
         fromProxy = problems.stream()
                 .map(problem -> toProblem(problem).withSince(now))
@@ -74,7 +74,7 @@ final class ProblemTracker {
         };
     }
 
-    /** Returns all present problems, and logs which are new or gone. */
+    /** Returns all current problems, and logs the problems that have appeared or cleared. */
     List<Problem> settle(List<Problem> fromRegistry, Instant now) {
 
         Problems.Change change = lasting.set(

@@ -5,10 +5,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** The way to the registry from other threads. The {@link ControlLoop} provides it; simulations do so without a thread. */
+/**
+ * Gives other threads access to the registry. {@link ControlLoop} implements this interface. Simulations use an
+ * implementation that has no thread of its own.
+ */
 @FunctionalInterface
 public interface RegistryAccess {
-    /** As {@link ControlLoop#change}. */
+    /** Submits a change to the registry; see {@link ControlLoop#change}. */
     CompletableFuture<?> change(Predicate<Registry> change);
 
     /** Reads the registry on the control thread, after the pending events. The future never completes if that thread ends first. */

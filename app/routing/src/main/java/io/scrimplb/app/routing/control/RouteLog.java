@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Logs where an application can be reached, that it cannot, that it is gone, and what its versions do: one line for each change. Not
+ * Logs one line whenever an application's routes, availability or versions change, or the application is removed. Not
  * thread-safe.
  */
 final class RouteLog {
-    /** Routes listed in one line. */
+    /** Maximum number of routes listed in a log line. */
     private static final int MAX_LISTED = 5;
 
     private final Logger log;

@@ -1,15 +1,15 @@
 package io.scrimplb.app.routing.control;
 
 /**
- * Decides when the proxy may get its next spec. All times are nanoseconds of {@link System#nanoTime}.
+ * Limits how often the proxy gets a new spec. All times are {@link System#nanoTime} values.
  *
- * <p>The first change after a quiet time is applied at once. Changes that follow within the interval are applied
- * together at its end. In the long run changes take at most a fifth of a core.
+ * <p>The first change after an idle period is applied immediately. Further changes within the swap interval are applied
+ * together when the interval ends. On average, changes use at most a fifth of a core.
  */
 final class SwapThrottle {
-    /** Changes may take one part in this many of a core in the long run. */
+    /** On average, changes may use {@code 1 / SHARE} of a core. */
     private static final int SHARE = 5;
-    /** Additional time for bursts, for example after a start or when many members join. */
+    /** Extra processing time allowed for bursts, for example at startup or when many members join. */
     private static final long CREDIT_NANOS = 1_000_000_000L;
     /** Longest pause after a burst. */
     private static final long MAX_PAUSE_NANOS = 2_000_000_000L;
@@ -30,20 +30,19 @@ final class SwapThrottle {
         this.retryNanos = timing.retryInterval().toNanos();
     }
 
-    /** Asks for a swap. */
     void request() {
         requested = true;
     }
 
-    /** Whether a swap was asked for since the last one. */
+    /** Returns whether a swap request is pending. */
     boolean requested() {
         return requested;
     }
 
     /**
-     * Takes note of a swap.
+     * Records a swap.
      *
-     * @param complete whether nothing has to be tried again
+     * @param complete false if the swap has to be retried
      */
     void swapped(long now, boolean complete) {
         requested = false;
@@ -53,7 +52,7 @@ final class SwapThrottle {
         retryAt = now + retryNanos;
     }
 
-    /** Takes note of how long the thread has just worked. */
+    /** Deducts the control thread's processing time from the budget. */
     void worked(long now, long nanos) {
         creditNanos = Math.max(-MAX_PAUSE_NANOS / SHARE, credit(now) - nanos);
         creditAt = now;
@@ -63,7 +62,7 @@ final class SwapThrottle {
         return Math.min(CREDIT_NANOS, creditNanos + (now - creditAt) / SHARE);
     }
 
-    /** How long changes by members have to wait; 0 if they need not. */
+    /** Returns how much longer changes from members must be delayed, or 0 if they can be processed now. */
     long pauseLeft(long now) {
         return Math.max(0, -credit(now) * SHARE);
     }
@@ -72,7 +71,10 @@ final class SwapThrottle {
         return nanosUntilDue(now) <= 0;
     }
 
-    /** Time until a swap is due: 0 or less if it is, {@link Long#MAX_VALUE} if none is requested. */
+    /**
+     * Returns the time until the next swap. The result is zero or negative if a swap is due, and {@link Long#MAX_VALUE}
+     * if none is pending.
+     */
     long nanosUntilDue(long now) {
         long wait = Long.MAX_VALUE;
         if (requested) {

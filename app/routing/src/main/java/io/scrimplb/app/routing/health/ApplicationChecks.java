@@ -20,25 +20,37 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the applications of a backend from their own host, and tells when one stops answering and when it answers again. Only those with
- * the setting {@code health}. Thread-safe.
+ * Runs health checks for a backend's applications from their own host, and reports when an application fails or
+ * recovers. Only applications with a {@code health} setting are checked periodically. Thread-safe.
  */
 public final class ApplicationChecks implements AutoCloseable {
-    /** Is told whether an application answers, like {@link io.scrimplb.app.routing.condition.ConditionReports#ready}. */
+    /**
+     * A callback for changes in an application's health, such as {@link
+     * io.scrimplb.app.routing.condition.ConditionReports#ready}.
+     */
     @FunctionalInterface
     public interface Readiness {
         void ready(String application, boolean ready);
     }
 
-    /** Longest time between two checks. On the same host they cost little, and load balancers learn sooner of a failure. */
+    /**
+     * Maximum interval between checks. Local checks are cheap, and frequent checks let load balancers learn of a
+     * failure sooner.
+     */
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(1);
 
-    /** For the first response of an application without a health check. It may still have to load its code. */
+    /**
+     * Timeout for an application's first response, used if it has no health check. It allows time for the application
+     * to load its code.
+     */
     private static final Duration FIRST_RESPONSE = Duration.ofSeconds(10);
 
     private static final List<StatusRange> NO_SERVER_ERROR = List.of(new StatusRange(100, 499));
 
-    /** All but the answers of a server whose application has not started yet. */
+    /**
+     * The status codes showing that an application has started. They exclude 502 to 504, which a front-end server
+     * returns while the application behind it is still starting.
+     */
     private static final List<StatusRange> STARTED = List.of(new StatusRange(100, 501), new StatusRange(505, 999));
 
     private final Readiness readiness;
@@ -55,7 +67,8 @@ public final class ApplicationChecks implements AutoCloseable {
     /**
      * Sets the applications to check.
      *
-     * @param applications with the address at which their requests arrive. That may not work from here; then the checks have no effect
+     * @param applications maps each application to the address at which it receives requests. If that address is not
+     *     reachable from this host, the checks have no effect
      */
     public synchronized void follow(Map<Application, InetSocketAddress> applications) {
         followed = applications;
@@ -80,7 +93,7 @@ public final class ApplicationChecks implements AutoCloseable {
         return running;
     }
 
-    /** Sets the names of the applications that are stopped on purpose. They are not checked regularly. */
+    /** Sets the names of the applications that are stopped deliberately, and suspends their periodic checks. */
     public synchronized void hold(Set<String> applications) {
         if (!applications.equals(held)) {
             held = Set.copyOf(applications);
@@ -89,11 +102,12 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     /**
-     * Checks once whether an application is ready for requests. An open port is not enough, because many servers open it first. So one
-     * without a path in {@code health} has to answer a request for its first path, unless it does not speak HTTP.
+     * Checks once whether an application is ready for requests. An open port is not enough, because many servers open
+     * their port before they are ready. An HTTP application without a {@code health} path must therefore respond to a
+     * request for its first routed path.
      *
-     * @param strict whether a status of 500 to that request is a failure
-     * @return never fails
+     * @param strict whether status 500 counts as a failure of that fallback request
+     * @return a future that never completes exceptionally
      */
     public synchronized CompletableFuture<CheckResult> checkOnce(
             Application application, InetSocketAddress address, boolean strict) {
@@ -116,7 +130,10 @@ public final class ApplicationChecks implements AutoCloseable {
         return result;
     }
 
-    /** As the application gets it. It would answer 404 to a prefix that is stripped, even while it is broken. */
+    /**
+     * Returns the default path for a health check: the application's first routed path, after applying its rewrite
+     * filters. Checks bypass the proxy, so without the rewrite even a healthy application could respond with 404.
+     */
     private static String firstPath(Application application, UpstreamSpec upstream) {
         String first = application.paths().get(0);
         for (FilterSpec filter : upstream.filters()) {
@@ -130,7 +147,7 @@ public final class ApplicationChecks implements AutoCloseable {
         return first;
     }
 
-    /** Whether a connection is that of a check. Takes no lock. */
+    /** Returns whether a health check opened the given connection. Does not lock. */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         LocalHealthChecks running = checks;
         return running != null && running.hasDialled(from, to);

@@ -10,28 +10,38 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Decides which load balancer checks an endpoint, by rendezvous hashing (Thaler and Ravishankar, "Using name-based mappings to increase
- * hit rates", 1998): the one with the highest hash of its id and the endpoint. If one leaves, only its endpoints change hands. Immutable.
+ * Decides which load balancer checks an endpoint, using rendezvous hashing (Thaler and Ravishankar, "Using name-based
+ * mappings to increase hit rates", 1998). Each load balancer's ID is hashed together with the endpoint, and the highest
+ * hash wins. When a load balancer leaves, only its own endpoints are reassigned. Immutable.
  */
 public final class CheckShard {
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;
 
     private final long self;
-    /** The other load balancers that check now; with workers, only those. */
+    /**
+     * ID hashes of the other load balancers among which the health checks are divided. If this load balancer is a
+     * worker (an orchestrator that has been assigned work), only the other workers are included.
+     */
     private final long[] peers;
-    /** Load balancers that run no orchestrator, and so do not know who is a worker. */
+    /**
+     * ID hashes of the load balancers that run no orchestrator. These load balancers do not know which orchestrators
+     * are currently working.
+     */
     private final long[] outsiders;
-    /** Orchestrators that are still in the cluster, but that send no heartbeats. */
+    /** ID hashes of the orchestrators that are still in the cluster but have stopped sending heartbeats. */
     private final long[] silent;
 
     /**
-     * A worker checks the endpoints that it would check anyway, and its part of those of silent orchestrators. So no endpoint loses its checks
-     * by an orchestrator, whatever the load balancers believe of each other.
+     * Determines which endpoints this load balancer health-checks.
      *
-     * @param others ids of the other load balancers
-     * @param orchestrators ids of the load balancers that are known to run one
-     * @param workers ids of those that have a share; empty without a master
+     * <p>If it is one of the {@code workers}, it also checks some endpoints for orchestrators that have stopped sending
+     * heartbeats. These are always added to its usual share, so no endpoint goes unchecked when load balancers disagree
+     * about who is alive.
+     *
+     * @param others IDs of the other load balancers
+     * @param orchestrators IDs of the load balancers known to run an orchestrator
+     * @param workers IDs of the orchestrators that have been assigned work; empty if there is no master
      */
     CheckShard(String self, List<String> others, Set<String> orchestrators, Set<String> workers) {
         Predicate<String> peer = id -> !workers.contains(self) || workers.contains(id);
@@ -45,13 +55,14 @@ public final class CheckShard {
         return ids.stream().filter(which).mapToLong(id -> hash(FNV_OFFSET, id)).toArray();
     }
 
-    /** Whether this load balancer is the one to check an endpoint. */
+    /** Returns whether this load balancer is responsible for checking an endpoint. */
     boolean includes(EndpointKey endpoint) {
         if (endpoint.member().equals(EndpointSpec.STATIC_MEMBER)) {
-            // From this load balancer's own configuration. The others may not know it.
+            // Always check a static endpoint here. It comes from this load balancer's own configuration, so the peers
+            // may not know about it.
             return true;
         }
-        // Without the host, because load balancers may reach the same endpoint at different addresses.
+        // Omit the host, because load balancers may reach the same endpoint at different addresses.
         long key = hash(hash(FNV_OFFSET, endpoint.upstream()), endpoint.member())
                 + endpoint.address().getPort();
         long own = SplitMix.mix(self ^ key);
@@ -67,16 +78,16 @@ public final class CheckShard {
     }
 
     /**
-     * Who does any other piece of work, by the same method.
+     * Selects the owner of an arbitrary task by rendezvous hashing.
      *
-     * @param ids not empty
+     * @param ids the candidates; must not be empty
      */
     public static String owner(String work, List<String> ids) {
         long key = hash(FNV_OFFSET, work);
         return Collections.max(ids, Comparator.comparingLong(id -> SplitMix.mix(hash(FNV_OFFSET, id) ^ key)));
     }
 
-    /** FNV-1a over the characters. */
+    /** Computes the FNV-1a hash of the characters. */
     private static long hash(long start, String text) {
         long hash = start;
         for (int i = 0; i < text.length(); i++) {

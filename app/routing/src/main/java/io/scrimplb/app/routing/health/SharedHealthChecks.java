@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Divides the endpoints to check among the load balancers of the cluster, and tells the others which ones are unhealthy. The others
- * check these too and believe only what they see themselves. So nothing depends on a message that was lost, or on a load balancer that is
- * gone. Thread-safe; never blocks.
+ * Distributes health checks across the load balancers of the cluster, and notifies the peers of unhealthy endpoints. A
+ * notified peer checks the endpoint itself and trusts only its own result, so a lost message or a departed load
+ * balancer leaves no stale state. Thread-safe and non-blocking.
  */
 public final class SharedHealthChecks implements Feature {
 
@@ -41,7 +41,9 @@ public final class SharedHealthChecks implements Feature {
         unhealthy.subscribe(Runnable::run, this::received);
     }
 
-    /** The cluster changed. The endpoints of a load balancer that is suspected or gone are divided among the others at once. */
+    /**
+     * Handles a new cluster view. The endpoints of a suspected or departed load balancer are reassigned immediately.
+     */
     private synchronized void viewChanged(PeerView view) {
         String own = view.self().id();
         List<String> present = view.otherIds().stream().filter(view::isAlive).toList();
@@ -53,11 +55,12 @@ public final class SharedHealthChecks implements Feature {
     }
 
     /**
-     * Follows the shares of the orchestrators: the workers take over from an orchestrator that is none of them, without waiting until
-     * the cluster suspects it.
+     * Redistributes the health checks when the orchestrators' work assignment changes. If an orchestrator is no longer
+     * assigned work, the remaining workers take over its checks immediately, without waiting for the cluster's failure
+     * detection.
      *
-     * @param allOrchestrators ids of the load balancers that are known to run one
-     * @param withShare ids of the workers and the master; empty without a master
+     * @param allOrchestrators IDs of the load balancers known to run an orchestrator
+     * @param withShare IDs of the workers and the master; empty if there is no master
      */
     public synchronized void follow(Set<String> allOrchestrators, Set<String> withShare) {
         if (!allOrchestrators.equals(orchestrators) || !withShare.equals(workers)) {
@@ -72,7 +75,8 @@ public final class SharedHealthChecks implements Feature {
     }
 
     private void received(Member from, String name) {
-        // The first comparison is cheap. A host with many endpoints causes as many messages when it dies.
+        // Recheck the endpoint that the peer reports as unhealthy. endsWith() is only a cheap prefilter, which matters
+        // when a failed host triggers many of these messages.
         checks.doubt(endpoint ->
                 name.endsWith(endpoint.upstream()) && describe(endpoint).equals(name));
     }
@@ -83,7 +87,10 @@ public final class SharedHealthChecks implements Feature {
         }
     }
 
-    /** Names an endpoint in a message. Without its host, which other load balancers may know by another address. */
+    /**
+     * Returns the identifier of an endpoint for use in messages. It omits the host, which peers may know by a different
+     * address.
+     */
     private static String describe(EndpointKey endpoint) {
         return endpoint.member() + ":" + endpoint.address().getPort() + " " + endpoint.upstream();
     }

@@ -1,6 +1,7 @@
 /**
- * Health checks in a cluster: {@link io.scrimplb.app.routing.health.SharedHealthChecks} divides those of the load balancers, and {@link
- * io.scrimplb.app.routing.health.ApplicationChecks} are those of a backend. The checks themselves are in {@code io.scrimplb.proxy.check}.
+ * Coordination of health checks in a cluster. {@link io.scrimplb.app.routing.health.SharedHealthChecks} distributes
+ * checks across the load balancers, and {@link io.scrimplb.app.routing.health.ApplicationChecks} runs a backend's local
+ * checks. The checks themselves are implemented in {@code io.scrimplb.proxy.check}.
  */
 @NullMarked
 package io.scrimplb.app.routing.health;

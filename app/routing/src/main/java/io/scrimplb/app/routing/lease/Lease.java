@@ -4,12 +4,12 @@ import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import java.time.Duration;
 
 /**
- * An endpoint that was announced through the admin API, and how long the announcement holds.
+ * A time-limited announcement of an endpoint, made through the admin API.
  *
- * @param length what was asked for
- * @param version grows with each renewal, and so does that of the same endpoint on another load balancer
- * @param by name of the caller who announced it last
- * @param endNanos when it ends, by {@link System#nanoTime} of this process
+ * @param length the requested duration
+ * @param version increases with each renewal, even if renewals go to different load balancers
+ * @param by the name of the caller that last announced the endpoint
+ * @param endNanos the expiry time, as a {@link System#nanoTime} value of this process
  */
 record Lease(LeasedEndpoint endpoint, Duration length, long version, String by, long endNanos) implements LeaseEntry {
     @Override
@@ -17,12 +17,12 @@ record Lease(LeasedEndpoint endpoint, Duration length, long version, String by, 
         return endpoint.id();
     }
 
-    /** The same lease as if it had just been renewed. */
+    /** Returns a copy of this lease with its full duration remaining. */
     Lease withFullTime(long now) {
         return new Lease(endpoint, length, version, by, now + length.toNanos());
     }
 
-    /** Time left; negative if it is over. */
+    /** Returns the remaining time, which is negative if the lease has expired. */
     long leftNanos(long now) {
         return endNanos - now;
     }

@@ -27,8 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /**
- * Converts leases to JSON and back, for other load balancers and for the disk. A lease states the time that is left instead of its end,
- * because clocks differ. Thread-safe.
+ * Converts leases to and from JSON for replication and storage. The JSON contains the remaining time instead of the
+ * expiry time, because clocks differ between machines. Thread-safe.
  */
 final class LeaseCodec {
     private static final int VERSION = 1;
@@ -36,9 +36,13 @@ final class LeaseCodec {
     private final WireCodec announcements = new WireCodec();
 
     /**
-     * @param ended the versions of the tombstones, by ID
-     * @param forgetIn the remaining lifetimes of the tombstones that are not new, by ID. Without these, load balancers
-     *     would keep fetching each other's tombstones forever
+     * The JSON form of leases and tombstones. A tombstone records that a lease has ended.
+     *
+     * <p>Each tombstone carries its remaining lifetime. If copies started with a fresh lifetime, load balancers would
+     * pass tombstones back and forth forever.
+     *
+     * @param ended the version of each tombstone, by ID
+     * @param forgetIn the remaining lifetime of each tombstone, by ID; omitted if the full lifetime remains
      */
     private record Document(
             int v,
@@ -49,10 +53,10 @@ final class LeaseCodec {
             @JsonInclude(NON_DEFAULT) Map<String, Long> ended,
             @JsonInclude(NON_DEFAULT) Map<String, Duration> forgetIn) {}
 
-    /** @param told the application, in the form of an announcement in the cluster */
+    /** @param told the application, encoded as a cluster announcement */
     private record Entry(String id, long version, Duration lengthMs, long leftMs, String by, JsonNode told) {}
 
-    /** @param reached turns an address into the one at which others reach the same host */
+    /** @param reached maps an address to the address at which peers reach the same host */
     String write(List<LeaseEntry> entries, UnaryOperator<InetAddress> reached, long now) {
         Document document = new Document(VERSION, new ArrayList<>(), new HashMap<>(), new HashMap<>());
         for (LeaseEntry entry : entries) {
@@ -67,7 +71,7 @@ final class LeaseCodec {
         return binding(reached, now).toText(document);
     }
 
-    /** Returns the number of characters that a lease of this application takes. */
+    /** Returns the encoded size of a lease for this application, in characters. */
     int length(LeasedEndpoint application) {
         Lease lease = new Lease(application, Duration.ZERO, Long.MAX_VALUE, "", 0);
         return JsonBinding.STANDARD
@@ -75,7 +79,10 @@ final class LeaseCodec {
                 .length();
     }
 
-    /** Returns nothing if the text is damaged or has another version. Leases that cannot be read are left out. */
+    /**
+     * Parses a document, skipping invalid leases. Returns empty if the document is malformed or has a different format
+     * version.
+     */
     Optional<List<LeaseEntry>> read(String text, long now) {
         try {
             Document document = binding(UnaryOperator.identity(), now).fromText(text, Document.class);
@@ -100,7 +107,8 @@ final class LeaseCodec {
         Announcement announcement =
                 new Announcement(0, reached.apply(known.address()).getHostAddress(), List.of(known.application()));
         MemberFacts facts = known.facts().at(known.facts().address().map(reached));
-        // A relayed announcement needs the id of a member.
+        // Derive a synthetic member ID from the lease ID. The lease is encoded as a RelayedAnnouncement, which requires
+        // one.
         String member = UUID.nameUUIDFromBytes(lease.id().getBytes(StandardCharsets.UTF_8))
                 .toString();
         JsonNode told = announcements.toTree(new WireMessage.RelayedAnnouncement(member, announcement, facts));

@@ -14,7 +14,10 @@ sealed interface LeaseEntry permits Lease, LeaseEntry.Ended {
      * @param forgetNanos when the tombstone is dropped, on the monotonic clock of this process
      */
     record Ended(String id, long version, long forgetNanos) implements LeaseEntry {
-        /** Longer than any lease, so that no load balancer still has the lease when its tombstone is dropped. */
+        /**
+         * How long the record of an ended lease is kept. It outlasts any lease, so a peer's stale copy cannot bring the
+         * lease back.
+         */
         static final Duration LIFETIME = Duration.ofHours(2);
 
         static Ended at(long now, String id, long version) {

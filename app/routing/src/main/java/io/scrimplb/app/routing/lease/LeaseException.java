@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.lease;
 
-/** An announcement is refused. The message is one line for the caller. */
+/** Thrown when an announcement is rejected. The message is a single line intended for the API client. */
 public final class LeaseException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -11,7 +11,7 @@ public final class LeaseException extends Exception {
         this.temporary = temporary;
     }
 
-    /** Whether the same announcement may be accepted later. */
+    /** Returns whether a retry of the same announcement may succeed. */
     public boolean isTemporary() {
         return temporary;
     }

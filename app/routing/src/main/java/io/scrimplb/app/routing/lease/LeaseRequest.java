@@ -7,14 +7,14 @@ import java.net.InetAddress;
 import java.time.Duration;
 
 /**
- * A server announces an application.
+ * A server's request to announce an application.
  *
- * @param address address of the application
- * @param client where the request came from
- * @param claims what the caller's token allows
- * @param credential that token
- * @param by name of the caller
- * @param length time until the announcement ends unless it is repeated, at most {@link LeaseService#MAX_LENGTH}
+ * @param address the application's address
+ * @param client the source address of the request
+ * @param claims the rights granted by the caller's token
+ * @param credential identifies the caller's token
+ * @param by the caller's name
+ * @param length how long the announcement is valid unless renewed; at most {@link LeaseService#MAX_LENGTH}
  */
 public record LeaseRequest(
         Application application,

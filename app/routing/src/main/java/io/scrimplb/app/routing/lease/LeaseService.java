@@ -35,23 +35,33 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes applications that servers announce without a backend process, shares them with the other load balancers, and removes
- * them when their lease ends. All of it happens on one thread. Thread-safe; only {@link #start} and {@link #close} block.
+ * Accepts applications that servers announce without a backend process, replicates them to the other load balancers,
+ * and removes them when their lease ends. All work runs on a single thread. Thread-safe; only {@link #start} and {@link
+ * #close} block.
  */
 public final class LeaseService implements Feature {
-    /** Long enough to miss a renewal that was sent every second. */
+    /** The minimum lease duration, which tolerates a missed renewal if renewals are sent every second. */
     public static final Duration MIN_LENGTH = Duration.ofSeconds(5);
 
     public static final Duration MAX_LENGTH = Duration.ofHours(1);
 
     private static final long SHARE_SECONDS = 10;
 
-    /** An announcement is answered after this time, even if the endpoint does not answer. The default time limit of a check is 2 s. */
+    /**
+     * How long the response to an announcement waits for the endpoint's health check. A check times out after 2 s by
+     * default.
+     */
     private static final Duration CHECK = Duration.ofSeconds(3);
-    /** The same for a renewal. Servers that are silent must not keep others with the same token waiting for their renewal. */
+    /**
+     * How long a lease renewal waits for the endpoint's health check before responding. The wait is short so that one
+     * unresponsive server does not hold up other renewals that use the same token.
+     */
     private static final Duration CHECK_AGAIN = Duration.ofMillis(500);
 
-    /** How long a caller waits to learn who has a change on disk. A renewal waits for {@link #CHECK_AGAIN}. */
+    /**
+     * How long to wait for the load balancers to confirm that a change is saved. Renewals use {@link #CHECK_AGAIN}
+     * instead.
+     */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
     /** Maximum length of an encoded lease. The rest of a message is left for its header. */
@@ -68,18 +78,21 @@ public final class LeaseService implements Feature {
     private final Worker worker;
     private final Supplier<InetAddress> ownAddress;
     private volatile List<LeasedEndpoint> restored = List.of();
-    /** This field and the next ones are used only by the worker. Changes that are not in force here yet, by id of the lease. */
+    /**
+     * Changes that have not yet taken effect locally, by lease ID. This field and the following fields are accessed
+     * only on the worker thread.
+     */
     private final Map<String, CompletableFuture<ControlStatus>> applied = new HashMap<>();
 
     private boolean opened;
     private Worker.@Nullable Scheduled sharingChecks;
 
-    /** The result of a change, and who has it on disk. */
+    /** The result of a change, together with its replication status. */
     public record Stored<T>(T result, Replication replication) {}
 
     /**
-     * @param ownAddress at which other load balancers reach this host; asked from {@link #start} on
-     * @param applicationHeapBytes heap that announced applications may take
+     * @param ownAddress supplies the address at which peers reach this host; not called before {@link #start}
+     * @param applicationHeapBytes the heap budget for announced applications
      */
     public LeaseService(
             ControlLoop control,
@@ -105,8 +118,8 @@ public final class LeaseService implements Feature {
     }
 
     /**
-     * Starts with the leases of an earlier run. The time while this load balancer did not run does not count, since nobody
-     * could renew them.
+     * Restores the leases of the previous run. Downtime does not count against a lease, because it could not be renewed
+     * during that time.
      */
     @Override
     public void start() {
@@ -121,14 +134,17 @@ public final class LeaseService implements Feature {
         return table.leases().stream().map(Lease::endpoint).toList();
     }
 
-    /** The applications of the earlier run, to be served from the start. Call it once, after {@link #start}. */
+    /**
+     * Returns the restored endpoints so that they can be served immediately. Must be called only once, after {@link
+     * #start}.
+     */
     public List<LeasedEndpoint> takeRestored() {
         List<LeasedEndpoint> taken = restored;
         restored = List.of();
         return taken;
     }
 
-    /** Ends the leases of tokens that no longer count, and takes none of them from now on. Returns at once. */
+    /** Ends the leases whose token fails {@code check}, and rejects such leases from now on. Does not block. */
     public void admitOnly(Predicate<MemberFacts> check) {
         worker.execute(() -> {
             table.admitOnly(check, worker.nanoTime());
@@ -137,15 +153,16 @@ public final class LeaseService implements Feature {
     }
 
     /**
-     * Announces an application, or renews its lease.
+     * Announces an application or renews its lease.
      *
-     * @return the lease, once it is in force here, was stored, and its endpoint was tried. Fails with a {@link LeaseException} if it is
-     *     refused
+     * @return a future that completes once the lease is applied locally and saved, and its endpoint has been probed. It
+     *     fails with a {@link LeaseException} if the announcement is rejected
      */
     public CompletableFuture<Stored<LeaseView>> announce(LeaseRequest request) {
         return onWorker(() -> {
             if (!opened) {
-                // The id of a lease depends on this member's address, and those of the earlier run are not known yet.
+                // It is too early to accept leases, for two reasons. Lease IDs need this member's address. Also, the
+                // leases of the previous run have not been restored yet.
                 throw refused("this load balancer is still starting; try again", true);
             }
             LeasedEndpoint wanted = leased(request);
@@ -165,7 +182,7 @@ public final class LeaseService implements Feature {
         });
     }
 
-    /** What an announcement would take away. Renewals and the announcements of tenants are not tried. */
+    /** Predicts the disruptive effects of an announcement. Renewals and announcements by tenants are not simulated. */
     public CompletableFuture<Effects> effectsOf(LeaseRequest request) {
         return onWorker(() -> {
             CompletableFuture<Effects> effects = CompletableFuture.completedFuture(Effects.NONE);
@@ -191,7 +208,7 @@ public final class LeaseService implements Feature {
                 new MemberFacts(request.claims(), Optional.of(request.client()), request.credential()));
     }
 
-    /** @param known whether only its time was renewed */
+    /** @param known whether this is a renewal that leaves the endpoint unchanged */
     private CompletableFuture<LeaseView> tried(Lease lease, boolean known) {
         LeaseView present = view(lease, control.status());
         if (known && present.answered().isPresent() && present.failure().isEmpty()) {
@@ -209,11 +226,11 @@ public final class LeaseService implements Feature {
         return new CompletionException(new LeaseException(why, temporary));
     }
 
-    /** Waits for a check of the endpoint, so that the caller learns whether it answers. */
+    /** Runs a health check, so that the response can tell the caller whether the endpoint is reachable. */
     private CompletableFuture<Boolean> checked(LeaseView lease, Duration limit) {
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         if (lease.routes().isEmpty() || !lease.application().protocol().usesTcp()) {
-            // It is not checked either.
+            // Unrouted endpoints and UDP endpoints have no health checks.
             answer.complete(false);
         } else {
             checks.checkNow(endpoint -> endpoint.member().equals(lease.id()), last -> answer.complete(true));
@@ -222,12 +239,12 @@ public final class LeaseService implements Feature {
     }
 
     /**
-     * Ends announcements of an application at once.
+     * Ends the leases of an application immediately.
      *
-     * @param application its name; with a version at its end, only endpoints of that version are meant
-     * @param address address of the endpoints
-     * @param claims what the caller's token allows; only announcements with the same rights are ended, or all without limits
-     * @return ids of the leases, once they are no longer in force here and that was stored
+     * @param application the application's name, optionally with a version suffix to select only that version
+     * @param address the address of the endpoints
+     * @param claims the caller's rights. A limited token can only end leases that were created with the same rights
+     * @return a future for the IDs of the ended leases, which completes once the removal is applied locally and saved
      */
     public CompletableFuture<Stored<List<String>>> end(String application, InetAddress address, Claims claims) {
         return onWorker(() -> {
@@ -257,9 +274,9 @@ public final class LeaseService implements Feature {
     }
 
     /**
-     * All leases, by id.
+     * Returns the leases visible to the caller, sorted by ID.
      *
-     * @param claims what the caller's token allows; without limits it sees all, otherwise those with the same rights
+     * @param claims the caller's rights. A limited token only sees leases that were created with the same rights
      */
     public CompletableFuture<List<LeaseView>> list(Claims claims) {
         return onWorker(() -> {
@@ -274,19 +291,19 @@ public final class LeaseService implements Feature {
         return views.of(List.of(lease), status, worker.nanoTime()).get(0);
     }
 
-    /** The address at which other load balancers reach the same host. */
+    /** Replaces a loopback address with the address at which peers reach this host. */
     private InetAddress reached(InetAddress address) {
         return address.isLoopbackAddress() ? ownAddress.get() : address;
     }
 
     private void shareChecks() {
-        // Older results have been sent before.
+        // Send only recent health check results, because older ones have already been sent.
         long maxAgeNanos = TimeUnit.SECONDS.toNanos(2 * SHARE_SECONDS);
         passedChecks.sendSplit(
                 peers.otherIds(), views.answered(table.leases(), worker.nanoTime(), maxAgeNanos), part -> part);
     }
 
-    /** Brings the registry in line with the table. */
+    /** Applies changes of the lease table to the registry. */
     private final class Applied implements LeaseTable.Changes {
         @Override
         public void leased(LeasedEndpoint application) {
@@ -304,12 +321,15 @@ public final class LeaseService implements Feature {
         private void apply(String id, Predicate<Registry> change) {
             CompletableFuture<ControlStatus> inForce = control.change(change);
             applied.put(id, inForce);
-            // Otherwise each lease would keep a status of all applications.
+            // Remove the completed future, or each lease would retain a status snapshot of all applications.
             inForce.whenComplete((status, failure) -> worker.execute(() -> applied.remove(id, inForce)));
         }
     }
 
-    /** Fails after {@link #close}. The worker as an executor would drop the task, and leave the caller waiting. */
+    /**
+     * Runs a task on the worker. After {@link #close}, the returned future fails, so that the caller does not wait
+     * forever for a task that will never run.
+     */
     private <T> CompletableFuture<T> onWorker(Callable<CompletableFuture<T>> task) {
         return worker.submit(task)
                 .exceptionally(failure -> CompletableFuture.failedFuture(
@@ -319,17 +339,17 @@ public final class LeaseService implements Feature {
                 .thenCompose(answer -> answer);
     }
 
-    /** No other load balancer would learn of leases that are accepted from now on. */
+    /** Stops accepting leases, because they could no longer be replicated. */
     @Override
     public void leave() {
         close();
     }
 
-    /** Saves the leases, and refuses announcements from then on. Waits 2 s at most. */
+    /** Saves the leases and rejects further announcements. Waits up to 2 s. */
     @Override
     public void close() {
         worker.execute(() -> {
-            // Otherwise the file still has the leases of the earlier run.
+            // Do not overwrite the previous run's leases if they were never loaded.
             if (opened) {
                 storage.write(true);
             }

@@ -15,14 +15,19 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the leases of a {@link LeaseTable} on time, and saves them. Until the process stops, the file gives each lease
- * its full length, so a crash shortens no lease and a plain renewal needs no write. Used only on the leases' worker.
+ * Expires the leases of a {@link LeaseTable} and saves them to disk. Used only on the lease worker thread.
+ *
+ * <p>A lease is normally saved with its full duration instead of its remaining time. A crash therefore never shortens a
+ * lease, and a renewal needs no immediate write. Only the final write at shutdown saves the remaining time.
  */
 final class LeaseStorage implements TableStorage<LeaseEntry> {
-    /** How long changes are collected before they are written, because each write contains all leases. */
+    /** How long to collect changes before writing them. Writes are batched because each one saves all leases. */
     private static final Duration BATCH = Duration.ofMillis(50);
 
-    /** The delay before renewals are written, which keeps the file from becoming too old to be used. */
+    /**
+     * The delay between renewing a lease and rewriting the lease file. Rewriting keeps the file's timestamp recent,
+     * which matters because a restarted process ignores an old file.
+     */
     private static final Duration REFRESH = Duration.ofSeconds(15);
 
     /** The number of tombstones that are saved. Each takes up to 150 characters. */
@@ -41,7 +46,7 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
     private Worker.@Nullable Scheduled refresh;
     private Worker.Scheduled expiry = Worker.Scheduled.NONE;
 
-    /** @param reached converts an address to the one at which other load balancers reach the same host */
+    /** @param reached given a host's address, returns the address that other load balancers use to reach that host */
     LeaseStorage(
             LeaseTable table, LeaseCodec codec, SavedLeases file, UnaryOperator<InetAddress> reached, Worker worker) {
         this.table = table;
@@ -51,7 +56,8 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
         Codec<List<LeaseEntry>> messages = new Codec<>(
                 entries -> codec.write(entries, reached, worker.nanoTime()),
                 text -> codec.read(text, worker.nanoTime()).orElseThrow());
-        // The tombstone of an expired lease has the same version as the lease.
+        // The tombstone of an expired lease has the same version as the lease. Negate the versions of tombstones, so
+        // that replication can tell the two apart.
         this.definition = TableDefinition.of(
                 "leases",
                 messages,
@@ -107,7 +113,7 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
 
     @Override
     public CompletableFuture<Optional<String>> saved() {
-        // After a failure, the disk may be working again.
+        // Retry a failed write, because the disk may have recovered.
         if (table.takeUnsaved() || stored.getNow(Optional.empty()).isPresent()) {
             planWrite();
         }

@@ -22,38 +22,47 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases that this load balancer knows. Merging with what others know gives the same on all of them, in any order and
- * however often: of two versions of a lease the higher one counts. An ended lease leaves its version behind for a while, so
- * that a load balancer that missed the end cannot bring it back.
+ * The leases known to this load balancer. When tables are merged, the higher version of a lease wins, so all load
+ * balancers converge regardless of the order or number of merges. An ended lease leaves a temporary tombstone, which
+ * prevents a peer that missed the end from restoring the lease.
  *
- * <p>Versions are times of the {@link HybridClock}, so that a load balancer that missed a renewal still gives a higher version
- * than that. How long a lease holds does not depend on any wall clock. Free of I/O. Not thread-safe.
+ * <p>Versions are {@link HybridClock} timestamps, so a load balancer assigns a higher version even if it missed the
+ * previous renewal. Expiry does not depend on any wall clock. This class performs no I/O and is not thread-safe.
  */
 final class LeaseTable {
-    /** Enough for a large fleet of servers. */
+    /** Maximum number of leases, which is enough for a large fleet of servers. */
     static final int MAX_LEASES = 5_000;
 
-    /** Leases of one token that is limited to some domains or ports, and others that allow the same. */
+    /**
+     * Maximum number of leases for a token that is limited to certain domains or ports. Tokens with identical rights
+     * share this limit.
+     */
     static final int MAX_OF_TOKEN = 500;
 
     /**
-     * Characters of all leases as other load balancers get them; enough for {@value #MAX_LEASES} of the usual length. They
-     * take up to 10 MB of heap, and fit into one file.
+     * Maximum encoded size of all leases in characters, which is enough for {@value #MAX_LEASES} typical leases. At
+     * this size, they use up to 10 MB of heap and fit into one file.
      */
     static final int MAX_CHARS = 2_700_000;
-    /** Bytes of the heap for applications that allow one character. Leases then take an eighth of it, served or not. */
+    /**
+     * One character of lease data is allowed per this many bytes of the applications' heap budget. As a result, leases
+     * use at most an eighth of that budget, whether or not they are served.
+     */
     private static final int HEAP_BYTES_PER_CHAR = 32;
-    /** Ended leases that are remembered. The oldest makes room. */
+    /** Maximum number of tombstones. The oldest are evicted first. */
     static final int MAX_ENDED = 2 * MAX_LEASES;
 
-    /** {@link #MAX_CHARS}, or less on a small heap. One token gets a quarter, and all tokens leave a quarter to operators. */
+    /**
+     * Maximum encoded size of all leases in characters. It is lower than {@link #MAX_CHARS} if the heap is small. A
+     * tenant's token may use a quarter of this size, and another quarter is reserved for operators.
+     */
     private final long maxChars;
 
     private final Changes changes;
     private final HybridClock clock;
     private final ToIntFunction<LeasedEndpoint> size;
     private final Map<String, Lease> leases = new TreeMap<>();
-    /** Characters of each lease, by its id. */
+    /** The encoded size of each lease in characters, by lease ID. */
     private final Map<String, Integer> chars = new HashMap<>();
 
     private final Map<String, Ended> ended = new HashMap<>();
@@ -61,15 +70,18 @@ final class LeaseTable {
     private boolean unsaved;
     private Predicate<MemberFacts> admitted = facts -> true;
 
-    /** Is told when an application appears, changes or goes. Renewals alone change nothing. */
+    /**
+     * A listener that is notified when a leased application is added, changed or removed. Plain renewals are not
+     * reported.
+     */
     interface Changes {
         void leased(LeasedEndpoint application);
 
-        /** @param deleted false if only its time is over */
+        /** @param deleted true if the lease was ended explicitly, false if it expired */
         void ended(String id, boolean deleted);
     }
 
-    /** @param size characters of an application as other load balancers get it */
+    /** @param size returns the encoded size of an application in characters */
     LeaseTable(Changes changes, HybridClock clock, ToIntFunction<LeasedEndpoint> size, long applicationHeapBytes) {
         this.maxChars = Math.min(MAX_CHARS, applicationHeapBytes / HEAP_BYTES_PER_CHAR);
         this.changes = changes;
@@ -77,7 +89,7 @@ final class LeaseTable {
         this.size = size;
     }
 
-    /** By id. */
+    /** Returns the leases, sorted by ID. */
     Collection<Lease> leases() {
         return Collections.unmodifiableCollection(leases.values());
     }
@@ -105,7 +117,10 @@ final class LeaseTable {
                         .reversed());
     }
 
-    /** Returns whether the file has become outdated since the last call. A renewal for the same length does not outdate it. */
+    /**
+     * Returns whether the table has changed in a way that needs saving, and clears that flag. A renewal with the same
+     * duration does not need saving.
+     */
     boolean takeUnsaved() {
         boolean result = unsaved;
         unsaved = false;
@@ -115,7 +130,7 @@ final class LeaseTable {
     /**
      * Adds or renews a lease.
      *
-     * @return empty if there are too many
+     * @return the lease, or empty if it would exceed a limit
      */
     Optional<Lease> renew(LeasedEndpoint application, Duration length, String by, long now) {
         String id = application.id();
@@ -128,7 +143,7 @@ final class LeaseTable {
         return Optional.of(lease);
     }
 
-    /** Whether there is room for an application, which may replace one with the same id. */
+    /** Returns whether an endpoint fits within the limits, not counting an existing lease with the same ID. */
     private boolean hasRoom(LeasedEndpoint wanted) {
         Claims claims = wanted.facts().claims();
         int own = 0;
@@ -157,7 +172,10 @@ final class LeaseTable {
                 : fits && own < MAX_OF_TOKEN && ownChars <= maxChars / 4 && charsOfTokens <= maxChars / 4 * 3;
     }
 
-    /** Leases that have at most {@link #MAX_CHARS} together. After a partition there may be more; then the longest are missing. */
+    /**
+     * Returns the leases to save, up to a total of {@link #MAX_CHARS}. The table can exceed that size after a network
+     * partition, in which case the largest leases are omitted.
+     */
     List<Lease> toSave() {
         List<Lease> shortest = new ArrayList<>(leases.values());
         shortest.sort(Comparator.comparingInt(lease -> chars.getOrDefault(lease.id(), 0)));
@@ -187,7 +205,7 @@ final class LeaseTable {
         return clock.after(last);
     }
 
-    /** Takes a lease from another load balancer, or from the disk. */
+    /** Merges an entry received from a peer or read from disk. */
     void merge(LeaseEntry entry) {
         if (entry instanceof Lease lease) {
             mergeLease(lease);
@@ -206,7 +224,8 @@ final class LeaseTable {
         if (known == null ? leases.size() < 2 * MAX_LEASES : other.version() > known.version()) {
             put(other);
         } else if (known != null && other.version() == known.version() && other.endNanos() - known.endNanos() < 0) {
-            // A message takes time, so of two ends of the same lease the earlier one is right.
+            // Keep the earlier expiry time of two copies of the same lease. Peers send the remaining time, so network
+            // delay can only make a copy expire too late.
             leases.put(
                     other.id(),
                     new Lease(known.endpoint(), known.length(), known.version(), known.by(), other.endNanos()));
@@ -222,7 +241,7 @@ final class LeaseTable {
         }
     }
 
-    /** Ends the leases of tokens that no longer count, and takes none of them from now on. */
+    /** Ends the leases whose token fails {@code check}, and ignores such leases in future merges. */
     void admitOnly(Predicate<MemberFacts> check, long now) {
         admitted = check;
         List.copyOf(leases.values()).stream()
@@ -230,7 +249,7 @@ final class LeaseTable {
                 .forEach(lease -> close(Ended.at(now, lease.id(), lease.version())));
     }
 
-    /** Ends leases whose time is over. */
+    /** Removes expired leases and tombstones. */
     void expire(long now) {
         List<Lease> over = new ArrayList<>();
         for (Lease lease : leases.values()) {
@@ -245,7 +264,7 @@ final class LeaseTable {
         }
     }
 
-    /** Time until the next lease ends. */
+    /** Returns the time until the next lease expires. */
     OptionalLong nextEndNanos(long now) {
         return leases.values().stream().mapToLong(lease -> lease.leftNanos(now)).min();
     }
@@ -270,7 +289,8 @@ final class LeaseTable {
         chars.remove(id);
         Lease over = leases.remove(id);
         if (over != null) {
-            // A lease that expires keeps its version.
+            // Tell the listener whether the lease was ended explicitly or simply expired. Only an explicit end
+            // increases the version.
             changes.ended(id, tombstone.version() > over.version());
         }
         unsaved = true;

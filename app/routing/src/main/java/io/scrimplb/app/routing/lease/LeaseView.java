@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A lease as the admin API shows it.
+ * A lease as shown by the admin API.
  *
- * @param id names it on all load balancers
- * @param endpoint address of the application
- * @param by name of the caller who announced it last
- * @param left time until it ends
- * @param answered time since the endpoint last passed a health check of any load balancer; empty if it never did
- * @param failure why the last check of this load balancer failed; empty if it passed, or if there was none
- * @param routes the routes that lead to it, such as {@code :443 shop.example.com/cart}
- * @param problems what it asked for and does not get, one line each
+ * @param id the cluster-wide ID of the lease
+ * @param endpoint the application's address
+ * @param by the name of the caller that last announced the endpoint
+ * @param left the time until the lease expires
+ * @param answered the time since the endpoint last passed a health check on any load balancer; empty if it never did
+ * @param failure why this load balancer's latest check failed; empty if it passed or no check has run
+ * @param routes the routes to the endpoint, such as {@code :443 shop.example.com/cart}
+ * @param problems one line for each part of the announcement that is not served
  */
 public record LeaseView(
         String id,

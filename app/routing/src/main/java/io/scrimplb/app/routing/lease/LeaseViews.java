@@ -21,22 +21,25 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Describes leases for the admin API. Load balancers divide the health checks, so each one tells the others when endpoints
- * last answered. Not thread-safe.
+ * Describes leases for the admin API. Because health checks are distributed across the load balancers, each load
+ * balancer tells its peers when an endpoint last passed a check. Not thread-safe.
  */
 final class LeaseViews {
     /** Tells other load balancers how long ago the endpoint of a lease last passed a health check. */
     record PassedCheck(String id, long ageNanos) {}
 
     private final HealthChecks checks;
-    /** When endpoints last passed a check of another load balancer, in time of this process, by id of the lease. */
+    /**
+     * When each endpoint last passed a peer's health check, by lease ID. The times are on this process's monotonic
+     * clock.
+     */
     private final Map<String, Long> elsewhere = new HashMap<>();
 
     LeaseViews(HealthChecks checks) {
         this.checks = checks;
     }
 
-    /** Describes leases in the same order. */
+    /** Returns a view of each lease, preserving their order. */
     List<LeaseView> of(Collection<Lease> leases, ControlStatus status, long now) {
         Map<String, Lease> byId = leases.stream().collect(Collectors.toMap(Lease::id, lease -> lease));
         Map<String, LastCheck> last = last(byId);
@@ -103,7 +106,10 @@ final class LeaseViews {
         }
     }
 
-    /** The same of this load balancer's own checks, for the others. Also forgets leases that have ended. */
+    /**
+     * Returns this load balancer's recently passed checks, to be sent to its peers. Also discards the results for
+     * leases that have ended.
+     */
     List<PassedCheck> answered(Collection<Lease> leases, long now, long maxAgeNanos) {
         Map<String, Lease> byId = leases.stream().collect(Collectors.toMap(Lease::id, lease -> lease));
         elsewhere.keySet().retainAll(byId.keySet());

@@ -18,10 +18,10 @@ import java.util.concurrent.CompletableFuture;
  * Thread-safe.
  */
 public final class SavedLeases {
-    /** An older file is not used: addresses in it may belong to other machines by now. */
+    /** Maximum age of the file. An older file is ignored because its addresses may now belong to other machines. */
     static final Duration MAX_AGE = Duration.ofHours(1);
 
-    /** Maximum characters of the file. More are not written. */
+    /** Maximum size of the file in characters. A larger write fails. */
     private static final int MAX_CHARS = 3 << 20;
 
     private final SavedState file;
@@ -29,7 +29,7 @@ public final class SavedLeases {
     private final Clock clock;
     private final JsonTrees mapper = new JsonTrees();
 
-    /** @param cluster identifies the cluster; leases of another one are not read */
+    /** @param cluster identifies the cluster; leases saved for a different cluster are ignored */
     public SavedLeases(SavedStates files, ClusterMark cluster, Clock clock) {
         this.file = files.file(
                 "leases.json",
@@ -42,7 +42,7 @@ public final class SavedLeases {
     /** @param withTokens whether the join tokens with which leases were announced are still valid */
     record Content(String text, boolean withTokens) {}
 
-    /** What an earlier run wrote; empty if there is nothing, or if it is too old. */
+    /** Returns the content saved by a previous run, or empty if the file is missing or too old. */
     Optional<Content> read() {
         return file.read(this::parse).orElse(Optional.empty());
     }
@@ -58,9 +58,9 @@ public final class SavedLeases {
     }
 
     /**
-     * Replaces the file by this JSON object. Returns at once.
+     * Replaces the saved leases with the given JSON object. Does not block.
      *
-     * @return why it is not on disk; empty once it is
+     * @return a future for the error message, which is empty if the write succeeded
      */
     CompletableFuture<Optional<String>> write(String known) {
         if (known.length() > MAX_CHARS) {

@@ -1,10 +1,11 @@
 /**
- * Applications that servers announce through the admin API, without a backend process. An announcement holds for the time
- * of its lease and is renewed by repeating it.
+ * Applications that servers announce through the admin API, without a backend process. An announcement is valid for the
+ * duration of its lease and is renewed by sending it again.
  *
- * <p>{@link io.scrimplb.app.routing.lease.LeaseService} has the thread and the connections to everything else. {@code LeaseTable}
- * knows which leases there are, {@code LeaseStorage} saves them and backs the replicated table, and {@code LeaseCodec} writes them
- * for the others and for the disk. What an application may have is decided in the registry, as for backends.
+ * <p>{@link io.scrimplb.app.routing.lease.LeaseService} owns the worker thread and connects this package to the rest of
+ * the load balancer. {@code LeaseTable} holds the leases, {@code LeaseStorage} saves them and backs the replicated
+ * table, and {@code LeaseCodec} serializes them. The registry authorizes leased applications in the same way as the
+ * applications of backends.
  */
 @NullMarked
 package io.scrimplb.app.routing.lease;

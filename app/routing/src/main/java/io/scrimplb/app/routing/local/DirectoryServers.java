@@ -12,7 +12,10 @@ import java.util.function.BooleanSupplier;
 /** Creates the servers for applications that consist of a directory. The module {@code files} implements it. */
 @FunctionalInterface
 public interface DirectoryServers {
-    /** For a build without the module {@code files}. Each application with a directory is unavailable, and has a problem that says why. */
+    /**
+     * The fallback for a build without the {@code files} module. It makes every directory application unavailable and
+     * reports a problem that explains why.
+     */
     DirectoryServers NONE = (application, directory, held) -> new LocalServer() {
         @Override
         public void serve(Channel connection) {
@@ -37,10 +40,13 @@ public interface DirectoryServers {
      */
     LocalServer create(String application, LocalTarget.Directory directory, BooleanSupplier held);
 
-    /** Prepares what all directories of a process share. Called when the first directory or socket is served. */
+    /**
+     * Sets up the resources shared by all directories of a process. Called when the first directory or socket is
+     * served.
+     */
     @FunctionalInterface
     interface Provider {
-        /** @param state the directory for temporary files; empty for that of the system */
+        /** @param state the directory for temporary files; empty to use the system's temporary directory */
         DirectoryServers open(Optional<Path> state);
     }
 }

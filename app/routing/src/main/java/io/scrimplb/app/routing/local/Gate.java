@@ -19,40 +19,56 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets in the connections of load balancers, up to a limit. Nothing is read from any other one. It is closed after a short wait, because a
- * connection can arrive before this process knows who has made it. Thread-safe.
+ * Admits only connections from load balancers, up to a limit. Thread-safe.
+ *
+ * <p>A connection can arrive before this process knows that its source is a load balancer. An unrecognized connection
+ * is therefore rechecked for a few seconds before it is closed. Nothing is read from it in the meantime.
  */
 final class Gate {
 
     private static final Logger log = LoggerFactory.getLogger(Gate.class);
 
-    /** Heap for one connection, with its parser and an open file. The bytes of a download wait in the kernel. */
+    /**
+     * Estimated heap per connection, including its parser and an open file. Download data is buffered in the kernel.
+     */
     private static final long CONNECTION_BYTES = 4 * 1024;
 
-    /** Over all local applications. They may take a quarter of the heap, which makes about 2,000 on a backend. */
+    /**
+     * Connection limit for all local applications together. Connections may use a quarter of the heap, which allows
+     * about 2,000 on a backend.
+     */
     static final int MAX_CONNECTIONS =
             (int) Math.min(20_000, Runtime.getRuntime().maxMemory() / 4 / CONNECTION_BYTES);
 
     /**
-     * An application may have this many times the connections that are still free, so one that is flooded leaves a fifth to the others
-     * (dynamic threshold, Choudhury and Hahne 1998).
+     * An application's connection limit, as a multiple of the number of free slots. A flooded application thus leaves a
+     * fifth of the slots for other applications (dynamic threshold, Choudhury and Hahne 1998).
      */
     private static final int SHARE_OF_FREE = 4;
 
-    /** Connections from other machines that wait for admission. They do not count for the limit, so strangers cannot use it up. */
+    /**
+     * Maximum number of remote connections awaiting admission. They do not count toward the connection limit, so
+     * unauthorized clients cannot exhaust it.
+     */
     private static final int MAX_STRANGERS = 64;
 
-    /** The same from this machine, where the connections of this process may have to wait for a moment too. */
+    /**
+     * Maximum number of loopback connections awaiting admission. Even this process's own connections may wait briefly,
+     * because they can be accepted before they are recognizable as its own.
+     */
     private static final int MAX_NEIGHBOURS = 1_024;
 
-    /** The pause between two questions doubles up to this, so a connection waits for twice as long. */
+    /**
+     * The longest delay between two admission checks of a waiting connection. The delay doubles after each check, so a
+     * connection waits about twice this long in total before it is closed.
+     */
     private static final long LAST_PAUSE_MILLIS = 2_048;
 
     private final LocalApplications.Admission admission;
     private final int maxConnections;
     private final Semaphore neighbours = new Semaphore(MAX_NEIGHBOURS);
     private final Semaphore strangers = new Semaphore(MAX_STRANGERS);
-    /** Guarded by this: the connections of each application that has some, and their sum. */
+    /** The number of open connections per application. This map and the total below are guarded by {@code this}. */
     private final Map<String, Integer> byApplication = new HashMap<>();
 
     private int connections;
@@ -65,7 +81,10 @@ final class Gate {
         this.maxConnections = maxConnections;
     }
 
-    /** Runs {@code admitted} on the loop of the connection, or closes it. */
+    /**
+     * Runs {@code admitted} on the connection's event loop if the connection is admitted, and closes the connection
+     * otherwise.
+     */
     void enter(String application, Channel connection, Runnable admitted) {
         InetSocketAddress from = (InetSocketAddress) connection.remoteAddress();
         InetSocketAddress to = (InetSocketAddress) connection.localAddress();
@@ -111,7 +130,10 @@ final class Gate {
         }
     }
 
-    /** Not for loopback, from where this process and {@code scrimp doctor} try whether the port is open. */
+    /**
+     * Logs a rejected connection. Loopback connections are not logged, because this process and {@code scrimp doctor}
+     * routinely probe the port from loopback.
+     */
     private void logRefusal(String application, InetAddress from) {
         if (!from.isLoopbackAddress() && refusals.take(Instant.now())) {
             log.warn(
@@ -136,7 +158,7 @@ final class Gate {
         byApplication.computeIfPresent(application, (name, held) -> held == 1 ? null : held - 1);
     }
 
-    /** Returns false if there are too many. */
+    /** Counts a connection toward the limit, or returns false if the limit has been reached. */
     private boolean count(String application, Channel connection) {
         if (take(application)) {
             var unused = connection.closeFuture().addListener(closed -> giveBack(application));
@@ -150,7 +172,7 @@ final class Gate {
         return false;
     }
 
-    /** Says for some minutes that the limit was reached. */
+    /** Returns a problem if the connection limit was reached in the last few minutes. */
     Optional<Problem> problem() {
         return overflow.recent(Instant.now()).stream().findFirst();
     }

@@ -18,7 +18,10 @@ import java.util.stream.Stream;
 /** The addresses from which load balancers connect to a backend. Thread-safe. */
 public final class LoadBalancerAddresses {
 
-    /** A load balancer that has left the cluster may still have clients: it drains, or only its link to the cluster is broken. */
+    /**
+     * How long a load balancer is still admitted after leaving the cluster. It may still have clients because it is
+     * draining, or because only its cluster link is broken.
+     */
     private static final Duration ABSENT_FOR = Duration.ofMinutes(10);
 
     private final InstantSource clock;
@@ -30,7 +33,10 @@ public final class LoadBalancerAddresses {
         this.clock = clock;
     }
 
-    /** The addresses that the other load balancers advertise, and those at which this member has reached them. */
+    /**
+     * Returns the addresses that the other load balancers advertise and the addresses at which this member has reached
+     * them.
+     */
     public static Set<InetAddress> of(Membership cluster) {
         Set<InetAddress> addresses = new HashSet<>();
         for (Member member : cluster.view().members()) {
@@ -45,7 +51,10 @@ public final class LoadBalancerAddresses {
         return addresses;
     }
 
-    /** Takes those that are in the cluster now. If there are none, the last ones stay: they go on without the cluster. */
+    /**
+     * Sets the addresses of the load balancers currently in the cluster. If there are none, the previous addresses are
+     * kept, because those load balancers may still forward requests while cut off from the cluster.
+     */
     public synchronized void follow(Set<InetAddress> now) {
         if (!now.isEmpty() && !now.equals(present)) {
             present.forEach(address -> absent.put(address, clock.instant()));
@@ -54,10 +63,12 @@ public final class LoadBalancerAddresses {
     }
 
     /**
-     * Whether a connection may be that of a load balancer.
+     * Returns whether a connection could be a legitimate one from a load balancer.
      *
-     * @param hasTunnels whether this backend has tunnels. Load balancers then connect only to its private addresses. At a public one, they
-     *     would act for somebody else who has announced the port
+     * <p>A backend with tunnels rejects all connections to its public addresses. A load balancer would connect there
+     * only if another member had announced this backend's port as its own.
+     *
+     * @param hasTunnels whether this backend has tunnels
      */
     public synchronized boolean admits(InetAddress from, InetAddress to, boolean hasTunnels) {
         if (hasTunnels && !PrivateAddresses.isPrivate(to)) {
@@ -67,7 +78,8 @@ public final class LoadBalancerAddresses {
         if (present.contains(from) || absent.containsKey(from)) {
             return true;
         }
-        // One on this machine connects from the address that it connects to, and on loopback from 127.0.0.1.
+        // Also admit connections from this machine if a load balancer runs here. Their source address is either
+        // 127.0.0.1 or the same as their destination address.
         boolean fromThisMachine = from.equals(to) || from.getHostAddress().equals("127.0.0.1");
         return fromThisMachine
                 && Stream.concat(present.stream(), absent.keySet().stream())

@@ -14,13 +14,22 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The applications that this process serves itself. Loads nothing and starts no thread until there is one. Thread-safe. */
+/**
+ * Manages the applications that this process serves itself. Nothing is loaded and no thread is started until the first
+ * application is added. Thread-safe.
+ */
 public final class LocalApplications implements Feature {
 
-    /** Says who may connect. Anybody else would bypass the filters of the load balancers, and could forge the client's address. */
+    /**
+     * Decides which connections are accepted. A client that connected directly would bypass the load balancers' filters
+     * and could forge the client address.
+     */
     @FunctionalInterface
     public interface Admission {
-        /** Must not block. After a no, it is asked again for some seconds. */
+        /**
+         * Returns whether to accept a connection. Must not block. If the result is false, the call is retried for a few
+         * seconds.
+         */
         boolean admits(InetSocketAddress from, InetSocketAddress to);
     }
 
@@ -37,8 +46,8 @@ public final class LocalApplications implements Feature {
     private boolean closed;
 
     /**
-     * @param onlyLoopback whether no other machine has to connect
-     * @param state the directory for temporary files; empty for that of the system
+     * @param onlyLoopback whether to listen on loopback only
+     * @param state the directory for temporary files, or empty to use the system default
      */
     public LocalApplications(
             Admission admission, boolean onlyLoopback, Optional<Path> state, DirectoryServers.Provider directories) {
@@ -54,10 +63,11 @@ public final class LocalApplications implements Feature {
     }
 
     /**
-     * Sets what to serve. An application keeps its port while its target stays the same. Does not touch the disk.
+     * Sets the directories and sockets to serve. An application keeps its port as long as its target is unchanged. Does
+     * not access the disk.
      *
-     * @param targets by the name of the application
-     * @return the ports by the same names; empty after {@link #close}
+     * @param targets the targets by application name
+     * @return the ports by application name; empty after {@link #close}
      */
     public Map<String, Integer> serve(Map<String, LocalTarget> targets) {
         Set<Served> all = new HashSet<>();
@@ -67,7 +77,10 @@ public final class LocalApplications implements Feature {
         return numbers;
     }
 
-    /** The same for applications that may have several targets. */
+    /**
+     * Sets the directories and sockets to serve, allowing several targets per application. Returns the port of each
+     * target.
+     */
     public synchronized Map<Served, Integer> serve(Set<Served> targets) {
         LocalPorts running = ports;
         if (closed || (running == null && targets.isEmpty())) {
@@ -80,30 +93,36 @@ public final class LocalApplications implements Feature {
         return running.serve(targets);
     }
 
-    /** Sets the names of the applications that are stopped on purpose, or are just starting. A missing socket is no problem of theirs. */
+    /**
+     * Sets the names of the applications that are stopped deliberately or still starting. A missing socket is not
+     * reported for these applications.
+     */
     public void hold(Set<String> applications) {
         held = Set.copyOf(applications);
     }
 
-    /** The open ports. Some may be about to close. Takes no lock. */
+    /** Returns the open ports, including ports that are about to close. Does not lock. */
     public Set<Integer> ports() {
         LocalPorts running = ports;
         return running == null ? Set.of() : running.open();
     }
 
-    /** The identities of the endpoints that lack their directory, their socket or their php-fpm. Takes no lock. */
+    /** Returns the identities of the endpoints whose directory, socket or php-fpm is unavailable. Does not lock. */
     public Set<String> failing() {
         LocalPorts running = ports;
         return running == null ? Set.of() : running.failing();
     }
 
-    /** Returns the directory or socket that is served at an address, or else the address. Takes no lock. */
+    /**
+     * Returns the directory or socket that is served at {@code address}. If there is none, returns {@code address}
+     * unchanged. Takes no lock.
+     */
     public String label(String address) {
         LocalPorts running = ports;
         return running == null ? address : running.label(address);
     }
 
-    /** The directories and sockets by their ports. Takes no lock. */
+    /** Returns the labels of the served directories and sockets, by port. Does not lock. */
     public Map<Integer, String> targets() {
         LocalPorts running = ports;
         return running == null ? Map.of() : running.targets();
@@ -114,7 +133,10 @@ public final class LocalApplications implements Feature {
         return running == null ? List.of() : running.problems();
     }
 
-    /** Goes on, because this process still finishes its requests. The next one opens ports of its own. */
+    /**
+     * Does nothing, because this process needs its ports to finish its requests after a handover. The new process opens
+     * ports of its own.
+     */
     @Override
     public void release() {}
 

@@ -25,16 +25,19 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** The port of one local application. Opening and closing never wait for its loop, which may hang on a disk. Thread-safe. */
+/**
+ * The port of one local application. Opening and closing it never waits for its event loop, which may be blocked on
+ * disk I/O. Thread-safe.
+ */
 final class LocalPort {
 
-    /** The kernel lowers it to net.core.somaxconn. */
+    /** The kernel caps the backlog at net.core.somaxconn. */
     private static final int BACKLOG = 4096;
 
-    /** Between two checks of the application's paths. */
+    /** Interval between checks of the application's paths. */
     private static final long CHECK_SECONDS = 3;
 
-    /** Between two attempts to reach an application that has stopped. */
+    /** Interval between attempts to reach a stopped application. */
     private static final long RETRY_MILLIS = 100;
 
     private final String application;
@@ -45,10 +48,13 @@ final class LocalPort {
     private final InetSocketAddress address;
     private final ApplicationProblem ofPaths;
 
-    /** Bound, and never listening. It keeps the port while the application has stopped, also from other users. */
+    /**
+     * A socket that is bound to the port but never listens. It keeps other processes, including those of other users,
+     * from taking the port while the application is stopped.
+     */
     private final Socket placeholder = new Socket();
 
-    /** Closed while the application has stopped. Replaced only on the loop. */
+    /** The listening channel, which is closed while the application is stopped. Replaced only on the event loop. */
     private volatile Channel listening;
 
     private final Future<?> checks;
@@ -83,7 +89,8 @@ final class LocalPort {
     private Channel listen() throws IOException {
         ServerSocketChannel socket = ServerSocketChannel.open();
         try {
-            // While this is set and nothing listens, anybody can bind the port.
+            // Enable SO_REUSEADDR on the placeholder socket just long enough to bind the listener to the same port. If
+            // it stayed enabled, any process could take the port while nothing is listening.
             placeholder.setReuseAddress(true);
             try {
                 socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address, BACKLOG);
@@ -116,7 +123,10 @@ final class LocalPort {
         return channel;
     }
 
-    /** After Netty's acceptor, which pauses for a second after a failure. */
+    /**
+     * Adds a handler that reports accept failures. It must follow Netty's acceptor, which pauses for a second after a
+     * failure.
+     */
     private void reportFailures(Channel channel) {
         channel.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
@@ -133,7 +143,8 @@ final class LocalPort {
     private void check() {
         Optional<Problem> fault = server.checkPaths();
         fault.ifPresentOrElse(ofPaths::set, ofPaths::clear);
-        // What is missing during a hold must not count against the application until the next check.
+        // Ignore faults while the application is deliberately stopped or still starting. Otherwise 'failing' would
+        // still be true after it has started, until the next periodic check.
         failing = !held.getAsBoolean() && (fault.isPresent() || server.isFailing());
         pauseIfStopped();
     }
@@ -167,12 +178,15 @@ final class LocalPort {
         resumeSoon();
     }
 
-    /** Gives up the port, once nothing listens there. Any thread. */
+    /**
+     * Closes the placeholder socket that reserves the port. The port becomes free once the listener has closed too. May
+     * be called from any thread.
+     */
     void release() {
         try {
             placeholder.close();
         } catch (IOException ignored) {
-            // The descriptor is gone all the same.
+            // The file descriptor is released even if close() fails.
         }
     }
 
@@ -184,7 +198,7 @@ final class LocalPort {
         return loop;
     }
 
-    /** Whether the application lacks its directory, its socket or its php-fpm. */
+    /** Returns whether the application's directory, socket or php-fpm is unavailable. */
     boolean isFailing() {
         return failing;
     }
@@ -193,7 +207,7 @@ final class LocalPort {
         return ofPaths.get().or(server::problem);
     }
 
-    /** Open connections go on. */
+    /** Closes the port after a delay. Established connections stay open. */
     void closeAfter(long seconds, Runnable closed) {
         var unused = loop.schedule(
                 () -> {

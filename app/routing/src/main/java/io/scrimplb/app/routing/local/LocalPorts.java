@@ -31,16 +31,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ports of the local applications, and their event loops. Each application uses the disk on a loop of its own, which may block: a slow
- * disk holds up neither other applications nor any loop that forwards. One further loop forwards for all Unix sockets. Only one caller at a
- * time may {@link #serve} or {@link #close}.
+ * Manages the ports and event loops of the local applications. Each application does its blocking disk I/O on its own
+ * event loop, so a slow disk stalls neither other applications nor any forwarding loop. One additional loop forwards
+ * the traffic of all Unix sockets. {@link #serve} and {@link #close} must not be called concurrently.
  */
 final class LocalPorts {
 
-    /** Further applications share a loop. */
+    /** Maximum number of event loops for disk I/O. Beyond this, applications share loops. */
     private static final int MAX_FILE_LOOPS = 8;
 
-    /** A port stays open so long after its application has changed, until the load balancers know the new one. */
+    /**
+     * How long an old port stays open after its application has changed, so that load balancers can learn the new port.
+     */
     private static final long LINGER_SECONDS = 10;
 
     private static final long CLOSE_WAIT_SECONDS = 2;
@@ -52,7 +54,12 @@ final class LocalPorts {
     private final List<EventLoop> fileLoops = new ArrayList<>();
     private final Map<Served, LocalPort> current = new ConcurrentHashMap<>();
 
-    /** Also those that linger. A port is removed on its loop, so a loop that hangs never looks unused. */
+    /**
+     * All open ports by number, including old ports that are about to close.
+     *
+     * <p>Each port is removed by its own event loop. A loop stuck on disk I/O therefore keeps its entries here and is
+     * not mistaken for an idle loop.
+     */
     private final Map<Integer, LocalPort> open = new ConcurrentHashMap<>();
 
     private @Nullable EventLoops socketLoop;
@@ -68,7 +75,10 @@ final class LocalPorts {
         this.directories = directories;
     }
 
-    /** A new target gets a new port. So it is never reached through a route that has the filters of the old one. */
+    /**
+     * Opens a port for each target and returns the port numbers. An application gets a new port whenever its directory
+     * or socket changes. Otherwise an outdated route could reach the new target with the old filters.
+     */
     Map<Served, Integer> serve(Set<Served> targets) {
         Map<Served, Integer> numbers = new HashMap<>();
         targets.forEach(served -> numbers.put(
@@ -150,7 +160,7 @@ final class LocalPorts {
                 .toList();
     }
 
-    /** Closes all ports and connections. Does not wait long for a loop that hangs on its disk. */
+    /** Closes all ports and connections. Waits only briefly for an event loop that is blocked on disk I/O. */
     void close() {
         List<Future<?>> ends = new ArrayList<>();
         fileLoops.forEach(loop -> ends.add(loop.parent().shutdownGracefully(0, CLOSE_WAIT_SECONDS, TimeUnit.SECONDS)));

@@ -23,8 +23,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Connects each connection to the Unix socket of an application, and copies the bytes, whatever their protocol is. It connects on the loop of
- * the port, because that looks up a path on a disk. Then both channels move to the loop that forwards.
+ * Relays connections to an application's Unix socket, regardless of their protocol. The socket is connected on the
+ * port's event loop, because resolving its path may block on the disk. Both channels then move to the forwarding loop.
  */
 final class SocketRelay implements LocalServer {
 
@@ -91,7 +91,10 @@ final class SocketRelay implements LocalServer {
                 .start(Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER);
     }
 
-    /** After a failure it tries to connect, which the application sees only when it is back. */
+    /**
+     * Returns whether the application is stopped. If it was last seen stopped, this tries to connect to its socket to
+     * see whether it is back. Otherwise no test connection is made.
+     */
     @Override
     public boolean hasStopped() {
         if (stopped) {

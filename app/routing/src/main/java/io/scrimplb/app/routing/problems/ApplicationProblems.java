@@ -22,28 +22,37 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Says which applications are down or lack an endpoint, and why. Not thread-safe. */
+/** Determines which applications are down or degraded, and why. Not thread-safe. */
 final class ApplicationProblems {
-    /** An application that has lost its machine stays on the list for so long after it was forgotten. */
+    /**
+     * How long an application whose machine has disappeared stays on the problem list after the registry has dropped
+     * it.
+     */
     static final Duration MISSED_FOR = Duration.ofDays(1);
 
-    /** Endpoints that are named for one application. */
+    /** Maximum number of endpoints listed per application. */
     private static final int MAX_NAMED = 3;
 
-    /** One that vanishes this close to its time was forgotten, and not removed. */
+    /**
+     * An application that disappears within this margin of its expiry time is assumed to have expired rather than been
+     * removed.
+     */
     private static final Duration NEAR = Duration.ofSeconds(30);
 
     /**
-     * The names of machines.
+     * Machine names, grouped by state.
      *
-     * @param present those in the cluster
-     * @param absent the invited ones that are away and not revoked
+     * @param present the machines in the cluster
+     * @param absent the invited machines that are away and not revoked
      */
     record Machines(Set<String> present, Set<String> absent) {}
 
     /**
-     * @param machine that has offered it last; empty if that is not known
-     * @param invited whether that machine was among the absent ones. When it no longer is, it has returned or was revoked
+     * An application that has lost all its endpoints.
+     *
+     * @param machine the machine that last offered the application, or empty if unknown
+     * @param invited whether the machine was on the list of invited machines that are away. A machine that later drops
+     *     off that list has either returned or been revoked
      */
     private record Lost(String machine, String tenant, Instant forgottenAt, boolean invited) {}
 
@@ -51,15 +60,16 @@ final class ApplicationProblems {
     private List<ApplicationStatus> last = List.of();
     private @Nullable Map<String, String> lastMachines;
 
-    /** For the applications without an endpoint in this round, the reasons that have been found so far. */
+    /** The causes found so far in this round for each application that has no endpoint. */
     private final Map<String, List<Problem>> explanations = new HashMap<>();
 
     /**
-     * Offers a problem of a container or a definition as the reason why an application has no endpoint. Call it before
-     * {@link #of}.
+     * Records a container or definition problem as a possible reason why an application has no endpoint. Call this
+     * before {@link #of}.
      *
      * @param machine the machine that has the problem
-     * @return whether the problem will be shown as a cause, and therefore needs no entry of its own
+     * @return true if the problem will be shown as the cause of the outage, so that the caller need not list it
+     *     separately
      */
     boolean explain(String application, String machine, Problem problem) {
         Lost known = lost.get(application);
@@ -69,9 +79,9 @@ final class ApplicationProblems {
     }
 
     /**
-     * The problems of one application.
+     * Returns the problems of one application.
      *
-     * @param listed what other parts say about it. One of them may be why it is down
+     * @param listed problems that other components report for the application, which may explain why it is down
      */
     List<Problem> of(ApplicationStatus application, List<Judged> endpoints, List<Problem> listed, Machines machines) {
         String name = application.name();
@@ -212,9 +222,10 @@ final class ApplicationProblems {
     }
 
     /**
-     * Ends a round of {@link #of}.
+     * Completes a round of calls to {@link #of}.
      *
-     * @param forgotten gets the tenant and the problem of each application that has lost its machine, and is not among these any more
+     * @param forgotten called for each application that has lost its machine and is no longer in {@code all}. It
+     *     receives the application's tenant and problem
      */
     void finish(List<ApplicationStatus> all, Machines machines, Instant now, BiConsumer<String, Problem> forgotten) {
         explanations.clear();

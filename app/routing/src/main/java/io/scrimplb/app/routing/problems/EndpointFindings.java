@@ -22,9 +22,15 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 
-/** Why endpoints do not work, from all that knows something, at one moment. Not thread-safe. */
+/**
+ * Diagnoses failing endpoints by combining a snapshot of the information from the proxy, the members and the port
+ * probes. Not thread-safe.
+ */
 final class EndpointFindings {
-    /** What a tenant may call a directory or socket. It becomes a part of headlines. */
+    /**
+     * The directory and socket names accepted from a tenant. They are restricted because they appear in problem
+     * headlines.
+     */
     private static final Pattern PATH = Pattern.compile("(unix:)?/[\\w./-]{0,100}");
 
     private final ReportedProblems reported;
@@ -34,23 +40,26 @@ final class EndpointFindings {
     private final Map<String, Instant> silentSince = new HashMap<>();
     private final Map<String, MemberStatus> members = new HashMap<>();
 
-    /** The entries that are about an application which their member offers, with the handle of that member. */
+    /**
+     * Pairs of a member's handle and a problem that the member reported. A pair is added once the problem has been
+     * matched to one of that member's applications.
+     */
     private final Set<Map.Entry<String, MemberProblems.Entry>> placed = new HashSet<>();
 
     private final List<ApplicationStatus> applications;
 
     /**
-     * An endpoint with what is known against it.
+     * An endpoint and its diagnosis.
      *
-     * @param cause why it does not work; empty if it works, or is stopped on purpose
-     * @param notes what its member says about the application, unless that is the cause
+     * @param cause why the endpoint is failing; empty if it works or is stopped deliberately
+     * @param notes other problems that its member reports for the application
      */
     record Judged(EndpointStatus endpoint, Optional<Problem> cause, List<Problem> notes) {}
 
     /**
-     * @param ofProxy as {@link EndpointProblems#causes}
-     * @param ofWatch the cause if this load balancer finds nothing listening there
-     * @param before {@link #silentSince} of the last findings
+     * @param ofProxy the result of {@link EndpointProblems#causes}
+     * @param ofWatch returns a cause if this load balancer's probes find nothing listening at an endpoint
+     * @param before the result of {@link #silentSince} in the previous round
      */
     EndpointFindings(
             List<MemberStatus> all,
@@ -100,14 +109,16 @@ final class EndpointFindings {
         }
         boolean unfit = endpoint.facts().containsKey(EndpointFact.EJECTED)
                 || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
-        // The endpoints of other protocols are tried, and left out if they do not answer.
+        // Report a tunneled UDP endpoint as unreachable once its backend has left the cluster. UDP endpoints are not
+        // probed, so nothing else would detect this.
         if (status.isUdp()
                 && member != null
                 && member.condition() == MemberStatus.Condition.AWAY
                 && endpoint.isInTunnel()) {
             silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, named.label());
         }
-        // The member knows best. But behind a NAT it would not help to listen on the other address.
+        // The member reports that its application listens on the wrong address. If the member is behind a NAT, report
+        // the NAT instead, because changing the listen address would not help.
         if (member != null && silent != null && silent.is(RoutingProblem.WRONG_LISTEN_ADDRESS)) {
             silent = reported.nat(member).orElse(silent);
         }
@@ -143,7 +154,7 @@ final class EndpointFindings {
         return endpoint.silentSince(silentSince.computeIfAbsent(key, first -> before.getOrDefault(key, Instant.now())));
     }
 
-    /** Since when endpoints are silent, for the next findings. */
+    /** Returns when each unresponsive endpoint was first detected, for use in the next round. */
     Map<String, Instant> silentSince() {
         return silentSince;
     }
@@ -153,25 +164,27 @@ final class EndpointFindings {
                 || endpoint.facts().containsKey(EndpointFact.DISABLED);
     }
 
-    /** 0 if it has none. */
+    /** Returns the endpoint's port, or 0 if it has none. */
     private static int port(EndpointStatus endpoint) {
         int colon = endpoint.address().lastIndexOf(':');
         return colon < 0 ? 0 : Integer.parseInt(endpoint.address().substring(colon + 1));
     }
 
-    /** What a member reports besides the applications that {@link #judge} has found there. */
+    /** Returns a member's remaining problems, which {@link #judge} has not matched to any application. */
     List<MemberProblems.Entry> rest(MemberStatus member) {
-        // An endpoint that the load balancer refuses has a problem already.
+        // Skip problems about endpoints. Each is either already shown with its endpoint, or concerns an endpoint that
+        // the load balancer has rejected and reported separately.
         return reported.of(member).problems().stream()
                 .filter(entry -> entry.endpoint().isEmpty() && !placed.contains(Map.entry(member.handle(), entry)))
                 .toList();
     }
 
     /**
-     * Makes a broken file a problem of its application, so that this does not look fine. The member has to offer that application, and to
-     * be the operator's.
+     * Attributes a problem in an application's definition file to the application itself, which would otherwise appear
+     * healthy. The problem is returned unchanged unless the reporting member belongs to the operator and serves that
+     * application.
      *
-     * @param said the subject that the member has given it
+     * @param said the problem's subject as reported by the member
      */
     Problem placeFile(MemberStatus member, Subject said, Problem problem) {
         Claims claims = member.claims();
@@ -182,13 +195,16 @@ final class EndpointFindings {
                         .filter(one -> one.name().equals(said.name()))
                         .flatMap(one -> one.endpoints().stream())
                         .anyMatch(one -> one.member().equals(member.handle()));
-        // Two machines may have the same mistake.
+        // Include the host in the key, because two machines may have the same error.
         return offered
                 ? problem.withSubject(Subject.application(said.name())).withKey(problem.key() + ' ' + member.host())
                 : problem;
     }
 
-    /** Whether a problem of this load balancer's own machine has come with its report too. */
+    /**
+     * Returns whether one of this load balancer's own problems is already listed. A problem with a local application
+     * arrives twice: directly, and in the report that every member makes about its applications.
+     */
     boolean isPlaced(MemberStatus self, Problem problem) {
         return !placed.isEmpty() && placed.contains(Map.entry(self.handle(), ReportedProblems.toEntry(problem)));
     }

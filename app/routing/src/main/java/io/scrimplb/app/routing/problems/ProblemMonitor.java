@@ -34,25 +34,28 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The problems that one load balancer knows. Thread-safe. */
+/** Compiles the list of problems known to one load balancer. Thread-safe. */
 public final class ProblemMonitor {
-    /** Problems of applications and of other machines. Errors are kept first, and one more says how many are left out. */
+    /**
+     * Maximum number of problems listed for applications and other machines. Errors have priority, and an extra entry
+     * states how many problems were omitted.
+     */
     static final int MAX_PROBLEMS = 1_000;
 
-    /** The same for one tenant. */
+    /** Maximum number of problems listed per tenant. */
     static final int MAX_OF_TENANT = 50;
 
-    /** Names of the operator's machines that are remembered. */
+    /** Maximum number of remembered names of machines that belong to the operator. */
     private static final int MAX_HOSTS = 1_000;
 
-    /** The list, and the applications with what was found about their endpoints. */
+    /** The problem list, and the applications annotated with the findings about their endpoints. */
     public record Result(List<ApplicationStatus> applications, List<Problem> problems) {}
 
     /**
-     * What the other parts know at one moment.
+     * A snapshot of the input from other components.
      *
-     * @param applications with the conditions of the proxy
-     * @param causes as {@link EndpointProblems#causes}
+     * @param applications the applications, including the conditions reported by the proxy
+     * @param causes the result of {@link EndpointProblems#causes}
      * @param listed the problems of all features
      * @param absent names of the invited machines that are away and not revoked
      */
@@ -72,17 +75,20 @@ public final class ProblemMonitor {
     private final Problems problems = new Problems();
     private final Set<String> operatorHosts = new LinkedHashSet<>();
 
-    /** The addresses that no member looks after. */
+    /** Probes the endpoints that no member monitors. */
     private final PortWatch<Watched> unattended = new PortWatch<>(Watched::place, false);
 
-    /** A member says when its application ends, so one answer shows that no firewall or NAT is in the way. */
+    /**
+     * Probes members' endpoints to detect whether a firewall or NAT blocks them. One successful probe is enough. If the
+     * application stops later, the member reports that itself.
+     */
     private final PortWatch<Watched> ways = new PortWatch<>(Watched::place, true);
 
     private Map<String, Instant> silentSince = Map.of();
     private volatile Set<Watched> unattendedAddresses = Set.of();
     private volatile Set<Watched> wayAddresses = Set.of();
 
-    /** @param labels replaces an address that means nothing to people, and returns any other value unchanged */
+    /** @param labels maps an internal address to its display name, and returns any other value unchanged */
     public ProblemMonitor(ReportedProblems reported, HighErrorRate errorRate, UnaryOperator<String> labels) {
         this.reported = reported;
         this.errorRate = errorRate;
@@ -96,7 +102,7 @@ public final class ProblemMonitor {
         }
     }
 
-    /** Looks whether something listens at the endpoints of the last {@link #judge}. Call it about once a second. */
+    /** Probes the endpoints collected by the latest call to {@link #judge}. Should be called about once a second. */
     public void check() {
         var unused = unattended.look(unattendedAddresses, System.nanoTime());
         var unusedToo = ways.look(wayAddresses, System.nanoTime());
@@ -152,7 +158,8 @@ public final class ProblemMonitor {
         state.certificates().forEach(certificate -> certificate.fault().ifPresent(all::add));
 
         if (all.stream().anyMatch(one -> one.subject().kind().equals("certificate") && one.isError())) {
-            // The headline is for the cause.
+            // Downgrade the self-signed certificate problems, so that the headline shows the underlying certificate
+            // error.
             all.replaceAll(
                     one -> one.state().equals(Problem.SELF_SIGNED) ? one.withSeverity(Problem.Severity.WARNING) : one);
         }
@@ -170,7 +177,10 @@ public final class ProblemMonitor {
         return new Result(judged, sorted);
     }
 
-    /** Returns the names for member handles, and for tunnel addresses that have no label because no route leads to them. */
+    /**
+     * Returns readable names to show in place of member handles and tunnel addresses. Only tunnel addresses without a
+     * route need an entry, because the others already have labels.
+     */
     private Map<String, String> displayNames(State state) {
         Map<String, String> names = new HashMap<>();
         for (MemberStatus member : state.members()) {
@@ -186,7 +196,10 @@ public final class ProblemMonitor {
         return names;
     }
 
-    /** Returns the name of a machine of the operator whose container engine does not answer, if there is one. */
+    /**
+     * Returns the name of a machine whose container engine is not responding, if there is one. Tenants' machines are
+     * ignored.
+     */
     private Optional<String> machineWithoutEngine(List<MemberStatus> members) {
         return members.stream()
                 .filter(member -> !ReportedProblems.isTenant(member))
@@ -196,8 +209,11 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Puts a caution before the advice to remove a closed application. While the container engine does not answer, the
-     * application may only seem to be gone, and removing it would leave its path unprotected.
+     * Adds a caveat to the advice to remove a vanished application whose paths are blocked. Other problems are returned
+     * unchanged.
+     *
+     * <p>This is used while the container engine is unresponsive, when the application may only seem to be gone.
+     * Removing it would then leave its paths unprotected.
      */
     private static Problem blamingEngine(Problem problem, String machine) {
         return problem.state().equals(Problem.CLOSED)
@@ -207,8 +223,9 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns whether a problem of one of the operator's machines needs no entry of its own, because it is shown as the reason
-     * why an application has no endpoint. A stopped container matters only as such a reason.
+     * Returns whether a problem on one of the operator's machines should be left off the problem list. A problem is
+     * left off if it is already shown as the reason why an application has no endpoint. A stopped container is never
+     * listed on its own.
      */
     private boolean isOnlyACause(Problem problem, String machine, Map<String, List<Judged>> endpoints) {
         String application = problem.argument(Problem.APPLICATION);
@@ -277,7 +294,8 @@ public final class ProblemMonitor {
                         .filter(entry -> !here || !isAmong(entry, state.listed()))
                         .map(entry -> reported.toProblem(member, entry))
                         .forEach(problem -> {
-                            // A tenant's text must not become the explanation for an application of the operator.
+                            // Never use a problem reported by a tenant to explain the state of one of the operator's
+                            // applications.
                             if (!isOnlyACause(
                                     problem, member.host(), ReportedProblems.isTenant(member) ? Map.of() : endpoints)) {
                                 to.add(
@@ -292,7 +310,7 @@ public final class ProblemMonitor {
         }
     }
 
-    /** Whether this load balancer has found the same problem as a backend on its machine. */
+    /** Returns whether this load balancer has already detected a problem reported by a backend on the same machine. */
     private static boolean isAmong(MemberProblems.Entry entry, List<Problem> own) {
         return own.stream().map(ReportedProblems::toEntry).anyMatch(entry::equals);
     }
@@ -324,7 +342,10 @@ public final class ProblemMonitor {
                 judged, down, System.nanoTime(), (application, problem) -> to.add(application.tenant(), problem));
     }
 
-    /** The names of the machines in the cluster. A tenant that takes the name of an operator's machine does not hide that this one is away. */
+    /**
+     * Returns the names of the machines in the cluster. A tenant that uses the name of an operator's machine is
+     * ignored, so it cannot mask that machine's absence.
+     */
     private Set<String> present(List<MemberStatus> members) {
         Set<String> present = new HashSet<>();
         for (MemberStatus member : members) {
@@ -340,7 +361,7 @@ public final class ProblemMonitor {
         return present;
     }
 
-    /** Whether it follows from maintenance that an operator has announced. */
+    /** Returns whether a problem is the expected result of maintenance announced by an operator. */
     private static boolean isWanted(Problem problem, SharedConfig shared, Instant now) {
         String name = problem.subject().name();
         return switch (problem.state()) {
@@ -351,7 +372,7 @@ public final class ProblemMonitor {
         };
     }
 
-    /** Keeps the problems that others can cause within {@link #MAX_PROBLEMS}. */
+    /** Limits the problems caused by applications and other machines to {@link #MAX_PROBLEMS}. */
     private static final class Quota {
         private final List<Problem> ofOperator = new ArrayList<>();
         private final List<Problem> ofTenants = new ArrayList<>();

@@ -31,26 +31,27 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What members have told this load balancer about their own machines. A member can speak only for itself: the load balancer chooses the
- * subject and the summary of each problem. Thread-safe.
+ * Stores the problems that members report about their own machines. The load balancer chooses the subject and summary
+ * of each problem, so a member cannot make claims about other members. Thread-safe.
  */
 public final class ReportedProblems implements MembershipEvents {
-    /** Characters that are kept of all members of one tenant. A report beyond that is dropped. */
+    /** Maximum total size of one tenant's reports in characters. A report that exceeds the limit is dropped. */
     static final int MAX_TENANT_CHARS = 40_000;
 
-    /** The same for all tenants together. */
+    /** Maximum total size of all tenants' reports in characters. */
     static final int MAX_CHARS = 400_000;
 
     /** The tenant of a member that has announced nothing yet. */
     private static final String UNKNOWN = "?";
 
     /**
-     * @param nat the cause for endpoints that cannot be reached; empty if the addresses show no NAT
-     * @param usesDefaultPort whether it has an application without {@code listen-port}
+     * @param nat the cause to report for the member's unreachable endpoints; empty if its addresses do not indicate a
+     *     NAT
+     * @param usesDefaultPort whether the member has an application without {@code listen-port}
      */
     private record Known(String tenant, Optional<Problem> nat, boolean usesDefaultPort) {}
 
-    // By the id of the member.
+    // Both maps are keyed by member ID.
     private final Map<String, Known> members = new ConcurrentHashMap<>();
     private final Map<String, MemberProblems> reports = new ConcurrentHashMap<>();
 
@@ -75,7 +76,10 @@ public final class ReportedProblems implements MembershipEvents {
                 problem.arguments());
     }
 
-    /** Returns the problem that a member has reported. Only its subject and its arguments are the member's own text. */
+    /**
+     * Converts a member's report to a problem. The member supplies the text of only the subject and the arguments; the
+     * rest of the wording comes from the problem code.
+     */
     Problem toProblem(MemberStatus member, MemberProblems.Entry entry) {
         ProblemCode code = find(entry.code());
         Problem problem = code == null
@@ -168,7 +172,7 @@ public final class ReportedProblems implements MembershipEvents {
         return known == null ? UNKNOWN : known.tenant();
     }
 
-    /** Whether another member has an application without {@code listen-port}. */
+    /** Returns whether another member has an application without {@code listen-port}. */
     public boolean usesDefaultPort() {
         return members.values().stream().anyMatch(Known::usesDefaultPort);
     }
@@ -181,20 +185,22 @@ public final class ReportedProblems implements MembershipEvents {
         return Optional.ofNullable(members.get(member.id())).flatMap(Known::nat);
     }
 
-    /** A tenant chooses the name of its machine, so it goes by its handle, which no other member has. */
+    /**
+     * Returns the name that identifies a member in problems: the host name for the operator's members, and the unique
+     * handle for all others. A tenant's host name is not used because it could impersonate another machine.
+     */
     static String name(MemberStatus member) {
         Claims claims = member.claims();
         return claims != null && claims.isOperator() ? member.host() : member.handle();
     }
 
-    /** Returns the name under which people know the machine of a member. */
     static String displayName(MemberStatus member) {
         return ClusterIdentity.displayName(name(member));
     }
 
     /**
-     * Returns an entry as a problem of one of the member's endpoints. A tenant's text is quoted, so that it cannot pass for
-     * the load balancer's own advice.
+     * Converts a member's report about one of its endpoints to a problem. Text from a tenant is quoted, so that it
+     * cannot be mistaken for the load balancer's own advice.
      */
     Problem ofEndpoint(MemberStatus member, MemberProblems.Entry entry, String application, String label) {
         Problem problem = toProblem(member, entry).withArgument(EndpointProblems.ENDPOINT, label);
@@ -204,7 +210,8 @@ public final class ReportedProblems implements MembershipEvents {
                     .about(application, label, report)
                     .withReporter(member.handle());
         }
-        // Only the load balancer decides which condition an application is in.
+        // A member must not be able to put an application into a state such as "down", which only the load balancer
+        // determines. If the reported problem implies a state, wrap it in a neutral problem.
         return problem.state().isEmpty()
                 ? problem
                 : RoutingProblem.BACKEND_REPORTS_PROBLEM
@@ -220,7 +227,10 @@ public final class ReportedProblems implements MembershipEvents {
         return claims != null && !claims.isOperator();
     }
 
-    /** Chat programs that show alerts would make links with a false text of these characters, or call everybody. */
+    /**
+     * Replaces characters that chat programs displaying alerts could interpret as disguised links or as mentions of all
+     * users.
+     */
     private static String withoutMarkup(String text) {
         return text.replaceAll("[<\\[]", "(")
                 .replaceAll("[>\\]]", ")")
@@ -228,7 +238,10 @@ public final class ReportedProblems implements MembershipEvents {
                 .replace("@", "(at)");
     }
 
-    /** Returns a {@linkplain #toProblem reported problem} as a problem of the member's machine. */
+    /**
+     * Takes a {@linkplain #toProblem problem that a member reported}, and returns it with the member's machine as its
+     * subject.
+     */
     static Problem ofMachine(MemberStatus member, Problem reported) {
         Problem problem;
         if (isTenant(member)) {
@@ -236,7 +249,8 @@ public final class ReportedProblems implements MembershipEvents {
         } else if (reported.state().isEmpty() && reported.code().definition().isAboutMachine()) {
             problem = reported;
         } else {
-            // Its own summary would be a claim about something other than that machine.
+            // Wrap the problem in a generic "backend reports a problem". Its own summary is about more than the
+            // member's machine, and a member is not trusted to make such claims.
             problem = RoutingProblem.BACKEND_REPORTS_PROBLEM
                     .of(reported.object())
                     .withSeverity(reported.severity())

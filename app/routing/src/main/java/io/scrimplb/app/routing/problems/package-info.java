@@ -1,9 +1,11 @@
 /**
- * Makes the one list of problems that status, doctor, console and alerts show. None of these judges anything itself.
+ * Builds the single problem list shown by {@code scrimp status}, {@code scrimp doctor}, the console and alerts. These
+ * consumers do not evaluate the state themselves.
  *
- * <p>{@link io.scrimplb.app.routing.problems.ProblemMonitor} joins what the features of this load balancer list, what members report of their
- * machines ({@link io.scrimplb.app.routing.problems.ReportedProblems}), and what follows from the state of endpoints and certificates. The
- * module {@code monitoring} merges the lists of all load balancers.
+ * <p>{@link io.scrimplb.app.routing.problems.ProblemMonitor} combines the problems of this load balancer's features,
+ * the problems reported by members ({@link io.scrimplb.app.routing.problems.ReportedProblems}), and the problems
+ * derived from the state of endpoints and certificates. The {@code monitoring} module merges the lists of all load
+ * balancers.
  */
 @NullMarked
 package io.scrimplb.app.routing.problems;

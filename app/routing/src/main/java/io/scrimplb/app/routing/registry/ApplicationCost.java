@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates the heap that applications take, in bytes: from the announcement to the compiled routes, with the counters that requests
- * create. The figures are measured with compressed references, and rounded up.
+ * Estimates the heap usage of applications in bytes, covering everything from the announcement to the compiled routes
+ * and request counters. The figures were measured with compressed references and rounded up.
  *
- * @param loops number of event loops. Each has counters of its own
+ * @param loops the number of event loops, each of which has its own counters
  */
 record ApplicationCost(int loops) {
     private static final int APPLICATION = 2_000;
@@ -20,21 +20,32 @@ record ApplicationCost(int loops) {
     private static final int ENDPOINT = 4_500;
     private static final int ENDPOINT_PER_LOOP = 1_000;
 
-    /** One path on one host. The routing table needs less, but the admin API spells out each of them. */
+    /**
+     * Bytes per combination of host and path. The routing table needs less, but the admin API lists every combination.
+     */
     private static final int ROUTE = 500;
 
     private static final int ROUTE_PER_CHAR = 4;
 
-    /** Short networks in {@code allow} take 18, and filters that set one short header each take 15. */
+    /**
+     * Bytes per character of settings. The measured values are 18 for short networks in {@code allow}, and 15 for
+     * filters that each set one short header.
+     */
     private static final int SETTINGS_PER_CHAR = 20;
 
-    /** An error page is kept in the announcement and as a text of up to two bytes for each character. */
+    /**
+     * Bytes per character of an error page, which is stored both in the announcement and as a string of up to two bytes
+     * per character.
+     */
     private static final int PAGE_PER_CHAR = 4;
 
-    /** A parsed certificate with its text and its part of the TLS context. */
+    /** Bytes per CA certificate, including its parsed form, its text and its share of the TLS context. */
     private static final int AUTHORITY = 16_000;
 
-    /** An application without its offers. */
+    /**
+     * Returns the fixed heap cost of an application in bytes, excluding the endpoints and routes that its backends
+     * announce.
+     */
     long application() {
         return APPLICATION + (long) loops * APPLICATION_PER_LOOP;
     }
@@ -43,7 +54,7 @@ record ApplicationCost(int loops) {
         return ENDPOINT + (long) loops * ENDPOINT_PER_LOOP;
     }
 
-    /** An endpoint with its settings. */
+    /** Returns the cost of an endpoint, including its settings. */
     long endpoint(Offer.Terms terms) {
         return endpoint()
                 + settings(terms.written())
@@ -52,7 +63,10 @@ record ApplicationCost(int loops) {
                 + (long) terms.connection().authorities().size() * AUTHORITY;
     }
 
-    /** An offer without its routes. */
+    /**
+     * Returns the heap cost in bytes of the endpoints that one source announces for an application. Routes are not
+     * included.
+     */
     long endpoints(Offer offer) {
         return offer.byEndpoint().stream()
                 .mapToLong(one -> endpoint(one.terms()))
@@ -63,7 +77,7 @@ record ApplicationCost(int loops) {
         return endpoints(offer) + routes(offer.routes());
     }
 
-    /** An application with only this offer. */
+    /** Returns the total heap cost in bytes of an application, assuming that no other backend announces it. */
     long announced(Application application) {
         return application()
                 + endpoint()

@@ -19,9 +19,11 @@ final class ApplicationFilters {
     private ApplicationFilters() {}
 
     /**
-     * Returns the filters for an application without endpoints: its last filters, plus any protection that the operator
-     * has configured since. A {@code respond} filter of the departed backend is changed to answer 503, so its content
-     * is no longer served but the paths that it blocked stay blocked.
+     * Returns the filters for an application that has no endpoints left. It keeps its last filters, and also gets any
+     * protection that the operator has configured in the meantime.
+     *
+     * <p>If the departed backend defined a {@code respond} filter, that filter now answers with 503. The old content is
+     * thus no longer served, but blocked paths stay blocked.
      */
     static List<FilterSpec> remembered(List<FilterSpec> last, List<FilterSpec> ofOperator) {
         List<FilterSpec> kept = new ArrayList<>(last);

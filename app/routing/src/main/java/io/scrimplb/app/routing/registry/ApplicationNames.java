@@ -14,19 +14,24 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Decides what an announced application is called. Settings, versions and metrics all go by that name, so it is what binds them
- * to an owner.
+ * Determines the name under which an announced application is registered. Settings, versions and metrics are keyed by
+ * this name, so different owners must get different names.
  *
- * <p>Plain names are the operator's. A tenant's application gets a qualified name, with a domain or port that its token allows:
- * {@code blog@blog.example.com}, {@code blog@blog.example.com:8443} or {@code db@:5432}. Nobody can take such a name without a
- * token for that place. The name depends only on the announcement and the configuration, so all load balancers agree, whoever
- * came first and whatever they remember.
+ * <p>Unqualified names such as {@code blog} belong to the operator. A tenant's name is qualified with a domain or port
+ * that its token must allow, as in {@code blog@blog.example.com} or {@code db@:5432}. The two maps define exceptions
+ * that may use an unqualified name.
  *
- * @param owners tenants to which operators have given plain names, by name
- * @param scaled the domains in the tokens that the orchestrator gives to new backends, by application. These get the plain name
+ * <p>The name depends only on the announcement and the configuration, so all load balancers agree on it.
+ *
+ * @param owners the tenant to which an operator has assigned each unqualified name
+ * @param scaled for each application name, the domains in the tokens that the orchestrator issues to that application's
+ *     backends
  */
 public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled) {
-    /** No tenant has a plain name. */
+    /**
+     * Assigns no unqualified names to tenants. All their applications get qualified names, such as {@code
+     * blog@example.com}.
+     */
     static final ApplicationNames NONE = new ApplicationNames(Map.of(), Map.of());
 
     private static final Comparator<String> SHORTEST =
@@ -38,9 +43,11 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     }
 
     /**
-     * @param rights of a tenant
-     * @param routes those of the application that the tenant may have
-     * @param defaultPort the port that needs no mention
+     * Returns the name of a tenant's application.
+     *
+     * @param rights the tenant's rights
+     * @param routes the application's routes that the tenant is allowed to use
+     * @param defaultPort the port that is omitted from names
      */
     String ofTenant(Application application, Claims rights, RouteSet routes, int defaultPort) {
         String name = UpstreamSpec.localName(application.name());
@@ -57,18 +64,25 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
                         defaultPort)
                 : place(routes.hosts(), routes.port(), defaultPort);
         String qualified = name + '@' + place;
-        // A place may be too long, or an IPv6 address. No other place begins with two colons.
+        // If the part after the @ is too long or is an IPv6 address, replace it with two colons and a hash. The result
+        // cannot collide with another name, because no domain or port qualifier starts with two colons.
         return ApplicationRules.isQualifiedName(qualified)
                 ? qualified
                 : name + "@::" + UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A token that is limited only to ports allows every domain there. So it owns a domain only with the port. */
+    /**
+     * Returns whether a tenant matches the {@code owner} setting of an application name.
+     *
+     * <p>If the tenant's token allows every domain, announcing the owner's domain proves nothing. Such a tenant must
+     * also use the owner's port, or the default port if the setting names none.
+     */
     private static boolean isOwner(ApplicationOwner owner, Claims rights, RouteSet routes, int defaultPort) {
         boolean atPort = owner.port()
                 .map(port -> port == routes.port())
                 .orElse(routes.port() == defaultPort || !rights.allowsDomain(Claims.ANY_DOMAIN));
-        // Every tenant may use a port for its own domains. So a port alone means all of it.
+        // If the owner setting names only a port, the tenant's routes must cover that whole port. Merely using the port
+        // does not identify a tenant, because several tenants can share a port with different domains.
         return atPort && owner.domain().map(routes.hosts()::contains).orElseGet(() -> takesWholePort(routes.hosts()));
     }
 
@@ -83,7 +97,10 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
         return hosts.contains(RouteSet.NO_HOST) || hosts.contains(Claims.ANY_DOMAIN);
     }
 
-    /** The shortest host, so that neither the order nor an additional {@code www.} changes the name. */
+    /**
+     * Returns the part of a tenant's application name that follows the at sign. The shortest host is used, so that
+     * reordering the hosts or adding a {@code www.} host does not change the name.
+     */
     private static String place(Collection<String> hosts, int port, int defaultPort) {
         if (hosts.isEmpty() || takesWholePort(hosts)) {
             return ":" + port;
@@ -92,17 +109,23 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
         return (host.startsWith("*") ? host.substring(1) : host) + (port == defaultPort ? "" : ":" + port);
     }
 
-    /** Whether a tenant's application is called so. */
+    /** Returns whether a name is the qualified name of a tenant's application. */
     static boolean isQualified(String name) {
         return name.indexOf('@') >= 0;
     }
 
-    /** What an operator has to do so that the application with a qualified name gets the plain one. */
+    /**
+     * Returns instructions that tell an operator how to give a tenant's application its unqualified name, such as
+     * {@code blog} instead of {@code blog@example.com}.
+     */
     public static String howToGive(String qualified) {
         return "set \"owner\": \"" + ownerOf(qualified) + "\" in applications/" + UpstreamSpec.localName(qualified);
     }
 
-    /** Returns the value of the setting {@code owner} that gives a tenant's application its plain name. */
+    /**
+     * Returns the {@code owner} value that identifies the tenant in a qualified name. An operator can set this value to
+     * let the tenant use the plain name, such as {@code blog} instead of {@code blog@example.com}.
+     */
     static String ownerOf(String qualified) {
         String place = qualified.substring(qualified.indexOf('@') + 1);
         return place.startsWith("::") ? "DOMAIN" : place;

@@ -63,9 +63,9 @@ final class ApplicationPlanner {
      * The result for one application.
      *
      * @param upstream null if the application has no routes
-     * @param upstreamFindings what was left out of the upstream
-     * @param offerFindings what was left out of the offers
-     * @param ownSettings null if the application sets nothing
+     * @param upstreamFindings describes the parts omitted from the upstream
+     * @param offerFindings describes the rejected parts of the offers
+     * @param ownSettings null if the application has no settings of its own
      */
     record Planned(
             RegisteredApplication application,
@@ -86,7 +86,10 @@ final class ApplicationPlanner {
     private final Set<String> leaving = new HashSet<>();
     private final Map<String, EndpointStatus.Origin> origins = new HashMap<>();
 
-    /** The inputs that all applications depend on, besides the policy. The origin of a handle never changes. */
+    /**
+     * The inputs, other than the policy, that affect every application. If any of them changes, all cached results are
+     * discarded. {@code origins} can be left out because its entries never change once added.
+     */
     private final List<Object> commonInputs;
 
     ApplicationPlanner(
@@ -121,7 +124,10 @@ final class ApplicationPlanner {
                 now.startedAt());
     }
 
-    /** Returns the results of an earlier planner that no change of the policy or the common inputs affects. */
+    /**
+     * Filters an earlier planner's results, keeping those that are still valid. A result is dropped if it is affected
+     * by a change to the policy or to {@code commonInputs}.
+     */
     List<Planned> reusable(ApplicationPlanner other, List<Planned> results) {
         Set<String> reconfigured = policy.differences(other.policy).orElse(null);
         if (reconfigured == null || !commonInputs.equals(other.commonInputs)) {
@@ -136,10 +142,10 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the results for all applications, in the order of their names.
+     * Plans all applications and returns the results sorted by name.
      *
-     * @param rollouts null in a preview, whose status does not follow roll-outs
-     * @param memo the {@link #reusable} results of the previous plan, in the same order
+     * @param rollouts supplies each application's rollout status; null for a preview, which does not track rollouts
+     * @param memo the results that can be reused from the previous plan, also sorted by name; see {@link #reusable}
      */
     List<Planned> planAll(
             ApplicationTable table, AssignedRoutes assigned, @Nullable Rollouts rollouts, List<Planned> memo) {
@@ -236,7 +242,7 @@ final class ApplicationPlanner {
                 application.tenant());
     }
 
-    /** @param hosts hosts whose HTTP requests it gets */
+    /** @param hosts the hosts whose HTTP requests are routed to the application */
     private UpstreamSpec upstream(RegisteredApplication application, Set<String> hosts, List<Finding> findings) {
 
         ApplicationProtocol protocol = Objects.requireNonNullElse(application.protocol(), ApplicationProtocol.HTTP);
@@ -252,7 +258,8 @@ final class ApplicationPlanner {
                 .filters()
                 .orElseGet(() -> ApplicationFilters.remembered(
                         application.lastFilters().orElse(settings.filters()), settings.filters()));
-        // A request that waits has passed the filters, so none may wait while they are not known.
+        // Do not queue requests while the application's filters are unknown. Filters run before a request is queued, so
+        // a queued request would later reach the application without having passed its real filters.
         QueueSpec queue = application.lastFilters().isPresent()
                 ? settings.queue()
                 : settings.queue().withoutWaiting();
@@ -260,7 +267,9 @@ final class ApplicationPlanner {
         double scale = weightScale(application.name(), serving);
         for (Offer offer : serving) {
             Branch branch = offer.terms().branch();
-            // A new release may add a check or move its path. A less trusted member cannot replace the common check.
+            // Use the health check that this backend announced if it differs from the application's, for example
+            // because a new release changed the path. Any backend may add a missing check, but only the most trusted
+            // ones may override an existing check.
             Optional<HealthCheckSpec> ownCheck = offer.terms()
                     .settings()
                     .flatMap(own -> health(own.health(), protocol).check())
@@ -270,7 +279,8 @@ final class ApplicationPlanner {
             for (InetSocketAddress endpoint : offer.endpoints()) {
                 ListenerSpec listener = listenerAt(ListenPort.of(endpoint.getPort(), protocol));
                 if (listener != null && addresses.isBoundAt(listener.address(), endpoint)) {
-                    // A request would loop until all connections are taken.
+                    // Skip an endpoint that is one of the load balancer's own listeners. The load balancer would
+                    // otherwise forward a request to itself until it ran out of connections.
                     findings.add(new Finding(RegistryProblem.ENDPOINT_IS_LISTENER.about(
                             application.name(), offer.source(), endpoint.getPort())));
                     continue;
@@ -283,7 +293,8 @@ final class ApplicationPlanner {
                         suspected.contains(offer.source())
                                 || (branch != null && branch.state() == Branch.State.DOUBTED),
                         leaving.contains(offer.source()),
-                        // Connections that are not HTTP cannot get a message. They are closed at once.
+                        // During maintenance, disable the endpoints of a non-HTTP application, because its clients
+                        // cannot be shown a maintenance page. Keep them enabled if some clients are still allowed in.
                         !http
                                         && maintenance
                                                 .filter(spec -> spec.allowed().isEmpty())
@@ -307,10 +318,9 @@ final class ApplicationPlanner {
         if (http) {
             maintenance.ifPresent(spec -> filters.add(afterAccessControl(filters), spec));
         } else {
-            // Those of all applications are meant for HTTP. But without "allow" and "deny", everybody would reach the
-            // application.
-            // Undecrypted TLS keeps "auth" too, or a tenant could skip it by changing the protocol of its site.
-            // The proxy refuses to serve one that has other filters left.
+            // Remove the default HTTP filters, because the proxy refuses to serve a non-HTTP application that has any.
+            // Keep "allow" and "deny", which also work on plain connections. For TLS passthrough, keep "auth" too, or a
+            // tenant could bypass authentication by switching its site to that protocol.
             policy.claims().defaults().settings().filters().stream()
                     .filter(common ->
                             !common.judgesConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
@@ -334,7 +344,9 @@ final class ApplicationPlanner {
                 application.plan().split());
     }
 
-    /** With HTTP/3, an https listener also has the UDP port. */
+    /**
+     * Returns the listener on a port. With HTTP/3, an HTTPS listener also occupies the UDP port with the same number.
+     */
     private @Nullable ListenerSpec listenerAt(ListenPort port) {
         return policy.claims().tls().http3()
                         && listeners.get(ListenPort.tcp(port.number())) instanceof HttpListenerSpec http
@@ -343,7 +355,7 @@ final class ApplicationPlanner {
                 : listeners.get(port);
     }
 
-    /** Adds what a filter has to know of its application. */
+    /** Supplies the application's tenant or paths to a filter that needs them. */
     private static FilterSpec boundTo(RegisteredApplication application, FilterSpec filter) {
         if (filter instanceof CompressSpec compress) {
             return compress.of(application.tenant());
@@ -359,7 +371,7 @@ final class ApplicationPlanner {
         return new SiteSpec(checkedHost(routes.hosts()), routes.port(), secure);
     }
 
-    /** The first exact domain, or else a name that the first wildcard covers. */
+    /** Returns the host for health checks: the first exact domain, or else a name matching the first wildcard. */
     static Optional<String> checkedHost(Collection<String> domains) {
         return domains.stream()
                 .filter(host -> !host.startsWith("*") && !host.startsWith("["))
@@ -374,7 +386,10 @@ final class ApplicationPlanner {
         return new ChildSpec(branch.endpoints(), branch.path().size(), branch.state() != Branch.State.STOPPED);
     }
 
-    /** The weights of children are sums. All weights shrink alike until the largest one is in the proxy's range. */
+    /**
+     * Returns the factor that scales all endpoint weights into the range that the proxy supports. The weight of a child
+     * load balancer is the sum of its endpoints' weights, so it can exceed that range.
+     */
     private double weightScale(String application, List<Offer> serving) {
         int largest = OfferValidator.MAX_WEIGHT;
         for (Offer offer : serving) {
@@ -387,7 +402,10 @@ final class ApplicationPlanner {
         return (double) OfferValidator.MAX_WEIGHT / largest;
     }
 
-    /** Only checks notice that a server without a backend process has stopped. */
+    /**
+     * Adds a connect check if the application was registered through a lease and has no health check. No backend
+     * process watches such a server, so nothing else would notice when it stops.
+     */
     private HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
         boolean needed = wanted.check().isEmpty()
                 && application.offersInUse().stream()
@@ -395,7 +413,10 @@ final class ApplicationPlanner {
         return needed ? wanted.with(CONNECT) : wanted;
     }
 
-    /** Applications that do not speak HTTP with the load balancer get checks without a request, and those by UDP get none. */
+    /**
+     * Adapts a health check to the protocol. Non-HTTP applications are checked without sending a request, and UDP
+     * applications are not checked.
+     */
     static HealthSpec health(HealthSpec wanted, ApplicationProtocol protocol) {
         return wanted.with(wanted.check()
                 .filter(check -> protocol.usesTcp())
@@ -410,8 +431,11 @@ final class ApplicationPlanner {
     }
 
     /**
-     * The HSTS header's {@code includeSubDomains} affects all names below a domain. So only the operator and members
-     * that may claim all of these names can set it. Not allowed with {@code *}, which would affect every domain.
+     * Returns the application's connection settings, without the HSTS directive {@code includeSubDomains} if it is not
+     * permitted.
+     *
+     * <p>A static application may always use the directive. For an announced application, the member must be allowed to
+     * serve all affected subdomains, and the host must not be {@code *}.
      */
     private ConnectionTerms terms(
             RegisteredApplication application, Offer decisive, Set<String> hosts, List<Finding> findings) {
@@ -433,7 +457,10 @@ final class ApplicationPlanner {
                 && offer.rights().allowsDomain(below);
     }
 
-    /** Returns the index after the last filter that controls access. Only clients who may use an application see its maintenance page. */
+    /**
+     * Returns the index after the last filter that controls access. The maintenance filter is inserted there, so that
+     * only clients who may use the application see its maintenance page.
+     */
     private static int afterAccessControl(List<FilterSpec> filters) {
         int index = filters.size();
         while (index > 0 && filters.get(index - 1).protection() != FilterSpec.Protection.ACCESS) {
@@ -443,10 +470,11 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the timeouts of an application. A tenant's are limited, because a waiting request holds memory.
+     * Returns the timeouts of an application. Timeouts set by a tenant are capped, because every waiting request uses
+     * memory.
      *
-     * @param decisive the offer whose settings hold
-     * @param findings gets a line if a timeout is shortened
+     * @param decisive the offer that determines the application's settings
+     * @param findings receives a problem if a timeout is shortened
      */
     private EndpointTimeouts allowedTimeouts(String application, Offer decisive, List<Finding> findings) {
         EndpointTimeouts wanted = timeoutsOf(decisive.terms().settings());
@@ -459,7 +487,7 @@ final class ApplicationPlanner {
                 limit(wanted.connect(), usual.connect(), maximum),
                 limit(wanted.firstByte(), usual.firstByte(), maximum),
                 limit(wanted.tunnelIdle(), usual.tunnelIdle(), maximum));
-        // What the operator sets for this application replaces the tenant's timeouts, and has no limit.
+        // Timeouts that the operator sets for this application override the tenant's timeouts and are not capped.
         if (limited.equals(wanted)
                 || wanted.equals(timeoutsOf(policy.claims().defaults().of(application, null, refusal -> {})))) {
             return wanted;

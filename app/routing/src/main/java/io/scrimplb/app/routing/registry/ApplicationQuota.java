@@ -18,22 +18,23 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the heap that announced applications take, by their {@link ApplicationCost}. What exceeds a
- * limit is refused; what was accepted before stays. Members with join tokens have limits of their own, so that they
- * take nothing from the others.
+ * Limits the heap used by announced applications, as estimated by {@link ApplicationCost}. At a limit, new offers are
+ * rejected and existing ones are kept. Not thread-safe.
  *
- * <p>Members with the cluster secret get 60 % of the heap for applications, and those with tokens 20 %. The rest is for the history of
- * the traffic, refused announcements, and applications that have left. Not thread-safe.
+ * <p>There are two budgets, so that members with join tokens cannot crowd out members with the cluster secret. Token
+ * holders get 20 % of the application heap, and secret holders get 60 %. The rest is for traffic history, rejected
+ * announcements and departed applications.
  */
 final class ApplicationQuota {
-    /** Applications of one member with a join token. Each endpoint counts. */
+    /** Maximum number of applications per member with a join token. Each endpoint counts as an application. */
     static final int APPLICATIONS_PER_LIMITED_MEMBER = 100;
-    /** Host names of one member with a join token, over all its applications. */
+    /** Maximum number of host names per member with a join token, across all its applications. */
     static final int NAMES_PER_LIMITED_MEMBER = 500;
 
     /**
-     * Different applications of all members with join tokens, however large the heap is. As many again may be remembered. Half of
-     * {@link ApplicationTable} is left to the others.
+     * Maximum total number of applications announced by members with join tokens, regardless of heap size. It is a
+     * quarter of the {@link ApplicationTable}'s capacity. Applications that they no longer announce may fill another
+     * quarter, which leaves half for fully trusted members.
      */
     static final int MAX_LIMITED_APPLICATIONS = ApplicationTable.MAX_APPLICATIONS / 4;
 
@@ -41,28 +42,29 @@ final class ApplicationQuota {
     private final long limitedBytes;
     private final long trustedBytes;
     private final Map<String, Use> used = new HashMap<>();
-    /** Sources that were refused something because the common room was full, in order. */
+    /** Sources that had offers rejected because the shared budget was exhausted, in order of rejection. */
     private final Set<String> waiting = new LinkedHashSet<>();
 
     private boolean freed;
 
     /**
-     * @param rights what the member's join token allows
-     * @param bytes of its offers. The applications themselves count once for all members
-     * @param applications their names
+     * @param rights the rights granted by the member's join token
+     * @param bytes the cost of the member's offers, excluding each application's base cost, which is shared by all
+     *     members
+     * @param applications the names of the offered applications
      */
     private record Use(Claims rights, long bytes, Set<String> applications) {}
 
     /**
-     * The offers of a member that fit.
+     * The offers of a member that fit within the quota.
      *
-     * @param refusal why some are missing; empty if none is
+     * @param refusal why offers were rejected; empty if all were accepted
      */
     record Fitting(Map<String, Offer> offers, Optional<Problem> refusal) {}
 
     /**
-     * @param heapBytes heap that applications may take
-     * @param loops number of event loops
+     * @param heapBytes the heap budget for applications
+     * @param loops the number of event loops
      */
     ApplicationQuota(long heapBytes, int loops) {
         cost = new ApplicationCost(loops);
@@ -70,7 +72,6 @@ final class ApplicationQuota {
         trustedBytes = heapBytes / 5 * 3;
     }
 
-    /** A copy. */
     ApplicationQuota(ApplicationQuota original) {
         cost = original.cost;
         limitedBytes = original.limitedBytes;
@@ -84,23 +85,29 @@ final class ApplicationQuota {
         return cost;
     }
 
-    /** Bytes for what members with join tokens leave behind. Never more than {@link #MAX_LIMITED_APPLICATIONS} take. */
+    /**
+     * Returns the heap budget in bytes for remembering tenants' applications after their backends have left. The budget
+     * is capped at the cost of {@link #MAX_LIMITED_APPLICATIONS} applications.
+     */
     long limitedLeftovers() {
         return Math.min(limitedBytes, MAX_LIMITED_APPLICATIONS * (cost.application() + cost.endpoint()));
     }
 
-    /** Bytes for what the other members leave behind: the room that they do not use, and a tenth more. */
+    /**
+     * Returns how many heap bytes may be used to remember applications after their backends have left. This budget is
+     * for fully trusted members. It equals their unused quota plus a tenth of their total quota.
+     */
     long trustedLeftovers() {
         return room(Claims.UNLIMITED) + trustedBytes / 10;
     }
 
     /**
-     * Replaces the offers of a member by those that fit.
+     * Replaces a member's offers, accepting as many as fit within the quota.
      *
-     * @param rights what the member's join token allows
-     * @param announced names of its applications
-     * @param offers makes the offer for a name. Offers that do not fit are never in memory together
-     * @param before returns the member's present offer of an application, or null
+     * @param rights the rights granted by the member's join token
+     * @param announced the names of the member's applications
+     * @param offers creates the offer for a name on demand, so that rejected offers are never in memory together
+     * @param before returns the member's current offer for an application, or null
      */
     Fitting fit(
             String source,
@@ -112,7 +119,7 @@ final class ApplicationQuota {
         Use old = release(source);
         Set<String> paid = applications(rights::equals);
         ToLongFunction<String> itself = name -> paid.contains(name) ? 0 : cost.application();
-        // What grows must not push out an application that was accepted before.
+        // Reserve space for previously accepted applications, so that a growing application cannot displace them.
         Map<String, Long> reserved = new HashMap<>();
         int reservedPlaces = 0;
         for (String name : announced) {
@@ -172,7 +179,11 @@ final class ApplicationQuota {
         return Math.max(1, offer.endpoints().size());
     }
 
-    /** Tells whether an application stays within {@link #MAX_LIMITED_APPLICATIONS}, or half of it for these rights, and counts it. */
+    /**
+     * Returns a predicate that accepts a tenant's application if there is room for it. The predicate is stateful: each
+     * accepted application uses up room. The limit for all tenants together is {@link #MAX_LIMITED_APPLICATIONS}. The
+     * tenant with the given rights may use half of that.
+     */
     private Predicate<String> roomInTable(Claims rights) {
         Set<String> all = applications(other -> !other.unlimited());
         Set<String> own = applications(rights::equals);
@@ -194,7 +205,10 @@ final class ApplicationQuota {
         return names;
     }
 
-    /** Room for a member. Members whose tokens allow the same leave half of the room to other tokens. */
+    /**
+     * Returns the bytes still available to a member. Members with identical token rights may together use at most half
+     * of the budget for tokens.
+     */
     private long room(Claims rights) {
         if (rights.unlimited()) {
             return trustedBytes - sum(Claims::unlimited);
@@ -210,7 +224,7 @@ final class ApplicationQuota {
                         .sum();
     }
 
-    /** The part of an offer that fits; null if not even one endpoint with one host does. */
+    /** Trims an offer to the given size. Returns null if even one endpoint with one host does not fit. */
     private @Nullable Offer within(long bytes, Offer offer, @Nullable Offer before) {
         if (cost.offer(offer) <= bytes) {
             return offer;
@@ -220,7 +234,7 @@ final class ApplicationQuota {
         return cut.routes().isEmpty() ? null : cut;
     }
 
-    /** Keeps at least one. */
+    /** Drops endpoints until the offer is within the limits, but keeps at least one endpoint. */
     private Offer cutEndpoints(Offer offer, int count, long bytes, @Nullable Offer before) {
         List<Offer.Entry> kept = new ArrayList<>(offer.entries());
         kept.sort(Comparator.comparing(
@@ -270,7 +284,7 @@ final class ApplicationQuota {
                         : RegistryProblem.NO_ROOM_FOR_APPLICATIONS.about(source, refused.size(), names));
     }
 
-    /** Frees the room of a member. */
+    /** Releases the quota used by a member. */
     void remove(String source) {
         Use released = release(source);
         freed |= released != null && released.bytes > 0;
@@ -281,7 +295,7 @@ final class ApplicationQuota {
         return used.remove(source);
     }
 
-    /** Sources to check again because room was freed. */
+    /** Returns the sources whose rejected offers should be retried because quota has been released. */
     List<String> waitingForRoom() {
         List<String> next = freed ? List.copyOf(waiting) : List.of();
         freed = false;

@@ -16,15 +16,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application as the status shows it.
+ * The status of an application.
  *
- * @param protocol as in announcements, null if nothing usable was announced
- * @param routes such as {@code :443 blog.example.com/} or {@code :5432 tcp}; must not change
- * @param endpoints empty if all members left
- * @param forgottenAt when an application without endpoints loses its routes, null while it has endpoints
- * @param waiting requests that wait for an endpoint; not known to the registry
- * @param rollout what its versions do
- * @param tenant whose quotas it uses, as in {@link io.scrimplb.membership.Claims#tenant}
+ * @param protocol the announced protocol, or null if there is no usable announcement
+ * @param routes the routes, such as {@code :443 blog.example.com/} or {@code :5432 tcp}; the list must not be modified
+ * @param endpoints empty if all members have left
+ * @param forgottenAt when an application without endpoints will lose its routes; null while it has endpoints
+ * @param waiting the number of requests waiting for an endpoint, which the registry does not know
+ * @param rollout the rollout state of its versions
+ * @param tenant the tenant whose quotas it uses; see {@link io.scrimplb.membership.Claims#tenant}
  */
 public record ApplicationStatus(
         String name,
@@ -39,7 +39,7 @@ public record ApplicationStatus(
         endpoints = List.copyOf(endpoints);
     }
 
-    /** Of the operator, without waiting requests and versions. */
+    /** Creates the status of an operator's application that has no waiting requests and no versions. */
     public ApplicationStatus(
             String name,
             @Nullable String protocol,
@@ -49,7 +49,7 @@ public record ApplicationStatus(
         this(name, protocol, routes, endpoints, forgottenAt, 0, RolloutStatus.NONE, "");
     }
 
-    /** The same status with what the proxy knows. */
+    /** Returns a copy that includes the conditions reported by the proxy. */
     public ApplicationStatus with(UpstreamCondition condition) {
         Map<String, UpstreamCondition.OfEndpoint> known = new HashMap<>();
         condition.endpoints().forEach(endpoint -> known.put(endpoint.member() + ' ' + endpoint.backend(), endpoint));
@@ -63,14 +63,16 @@ public record ApplicationStatus(
                 name, protocol, routes, judged, forgottenAt, condition.waiting(), withStandIns(judged), tenant);
     }
 
-    /** The same with other endpoints. */
+    /** Returns a copy with the given endpoints. */
     public ApplicationStatus with(List<EndpointStatus> others) {
         return new ApplicationStatus(name, protocol, routes, others, forgottenAt, waiting, rollout, tenant);
     }
 
     private RolloutStatus withStandIns(List<EndpointStatus> judged) {
         RolloutPlan plan = rollout.plan();
-        // Right after a promotion, the proxy knows it and this plan does not. The replaced endpoints then only wait.
+        // Check whether all endpoints of the serving versions have stopped. Do not count WAITING endpoints, which are
+        // unused but still running. The old version's endpoints are in that state just after a promotion, while this
+        // plan may still list that version as serving.
         boolean stopped = plan.versions().size() > 1
                 && judged.stream()
                         .filter(endpoint -> !plan.split().waits(version(endpoint)))
@@ -91,7 +93,7 @@ public record ApplicationStatus(
         return Objects.requireNonNullElse(endpoint.version(), "");
     }
 
-    /** Whether its endpoints are UDP ports, which no connection can check. */
+    /** Returns whether the endpoints are UDP ports, which cannot be checked by connecting. */
     public boolean isUdp() {
         return ApplicationProtocol.UDP.label().equals(protocol);
     }

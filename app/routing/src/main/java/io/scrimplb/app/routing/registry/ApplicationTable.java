@@ -30,14 +30,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All applications by name: those that are offered, and those that were until lately. Their number is bounded, since
- * the names come from members. Not thread-safe.
+ * Holds all applications that are currently offered or were offered recently, by name. The table's size is limited
+ * because members can announce arbitrary names. Not thread-safe.
  */
 final class ApplicationTable {
     /**
-     * Applications known at once, remembered ones included. A new application replaces the one that was left first. An
-     * application of a member with a join token replaces only those of such members. Static backends do not count: the
-     * operator wrote them, and the store limits their number.
+     * Maximum number of applications, including those that are gone but still remembered. Static backends are not
+     * counted, because the configuration store limits them.
+     *
+     * <p>At the limit, a new application evicts the one that has been gone longest. An application announced with a
+     * join token can evict only others announced with join tokens.
      */
     static final int MAX_APPLICATIONS = 5_000;
 
@@ -46,10 +48,13 @@ final class ApplicationTable {
     private final ClaimTable claims;
     private final ClosedPaths closed;
     private final SortedMap<String, RegisteredApplication> applications = new TreeMap<>();
-    /** Those with retained offers or remembered requests. Time and reachability matter only for these few. */
+    /**
+     * The applications that still have endpoints or routes from backends that have left. They are indexed separately
+     * because expiry and reachability checks affect only these few applications.
+     */
     private final Map<String, RegisteredApplication> leftovers = new TreeMap<>();
 
-    /** Why applications of a source are left out altogether, by source. */
+    /** The reasons why entire applications were rejected, by source. */
     private final Map<String, List<Problem>> refusals = new TreeMap<>();
     /** Names of the applications that each source offers now. */
     private final Map<String, Set<String>> namesBySource = new LinkedHashMap<>();
@@ -80,7 +85,10 @@ final class ApplicationTable {
         context = new RegisteredApplication.Context(claims, Set.of(), Uptime.START);
     }
 
-    /** Continues from the table of the previous plan, which stays unchanged. The applications are shared. */
+    /**
+     * Copies the previous plan's table, so that changes do not affect that plan. Both tables share the same application
+     * objects.
+     */
     ApplicationTable(ApplicationTable previous) {
         quota = new ApplicationQuota(previous.quota);
         validator = previous.validator;
@@ -132,7 +140,8 @@ final class ApplicationTable {
                 }
             }
         } finally {
-            // The claim table already has their new claims.
+            // Store the changed applications even after an exception, because their new routes are already recorded in
+            // the claim table.
             changed.forEach(this::store);
         }
         return !changed.isEmpty();
@@ -141,7 +150,7 @@ final class ApplicationTable {
     /**
      * Plans the versions of the applications that have changed.
      *
-     * @param ongoing whether to include unchanged applications that have a roll-out or a backend that is away
+     * @param ongoing whether to include unchanged applications that have a rollout or an absent backend
      */
     void planVersions(Rollouts rollouts, boolean ongoing, boolean settled, Instant now) {
         Set<String> versioned = rollouts.applications();
@@ -153,7 +162,10 @@ final class ApplicationTable {
         rollouts.keepOnly(applications.keySet(), now);
     }
 
-    /** Records the current rivals of protected applications, and leaves their offers out. */
+    /**
+     * For each protected application, records the competing definitions that are waiting to take over its routes. Those
+     * definitions are prevented from serving.
+     */
     void followRivals(Instant now) {
         closed.followRivals(applications, now);
         changeEach(applications, application -> application.withRivals(closed.rivals(application.name()), context));
@@ -170,11 +182,12 @@ final class ApplicationTable {
     /** Sets the rules against which offers are validated. The caller must submit the affected offers again. */
     void setRules(ClaimPolicy policy, TokenDomains tokens) {
         validator = new OfferValidator(policy, tokens);
-        // A route stays closed even if a more specific token has been issued for its host.
+        // Validate the entries for blocked paths without the domain reservations of join tokens. Otherwise, issuing a
+        // more specific token for a host would invalidate that host's entries and unblock its paths.
         closed.setValidator(new OfferValidator(policy, TokenDomains.NONE));
     }
 
-    /** The applications with retained offers or remembered requests, by name. */
+    /** Returns the applications that still have endpoints or routes from backends that have left, sorted by name. */
     Collection<RegisteredApplication> leftovers() {
         return List.copyOf(leftovers.values());
     }
@@ -187,25 +200,25 @@ final class ApplicationTable {
         return closed;
     }
 
-    /** As {@link RegisteredApplication#waitsForRemoval}. */
+    /** Returns {@link RegisteredApplication#waitsForRemoval} for the named application, or false if it is unknown. */
     boolean waitsForRemoval(String name) {
         RegisteredApplication application = applications.get(name);
         return application != null && application.waitsForRemoval();
     }
 
-    /** A live view, ordered by name. */
+    /** Returns a live view of all applications, sorted by name. */
     Map<String, RegisteredApplication> applications() {
         return Collections.unmodifiableMap(applications);
     }
 
-    /** The offer of a source for an application; null if there is none. */
+    /** Returns a source's offer for an application, or null if there is none. */
     @Nullable
     Offer offer(String source, String name) {
         RegisteredApplication application = applications.get(name);
         return application == null ? null : application.offer(source);
     }
 
-    /** The names of the applications that a source offers now. */
+    /** Returns the names of the applications that a source currently offers. */
     Set<String> names(String source) {
         return namesBySource.getOrDefault(source, Set.of());
     }
@@ -223,12 +236,15 @@ final class ApplicationTable {
         return lastEndpoints.getOrDefault(source, endpoints);
     }
 
-    /** Why applications of a source are left out altogether, by source. */
+    /** Returns the reasons why entire applications were rejected, by source. */
     Map<String, List<Problem>> refusals() {
         return Collections.unmodifiableMap(refusals);
     }
 
-    /** Adds a reason why a source does not get everything. It holds until the source's offers are replaced. */
+    /**
+     * Records why part of a source's announcement was rejected. The reason is kept until the source's offers are
+     * replaced.
+     */
     void refuse(String source, Problem reason) {
         refusals.merge(
                 source,
@@ -237,8 +253,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Retains the offers of backends that went away. Takes all backends of one view together, so that an application
-     * never has fewer endpoints than it should.
+     * Keeps the endpoints of backends that have left the cluster. Pass all backends that left in one view change
+     * together, because handling them one at a time could temporarily drop endpoints.
      */
     void retain(Set<String> sources) {
         Set<String> names = new TreeSet<>();
@@ -254,17 +270,23 @@ final class ApplicationTable {
         limitRemembered();
     }
 
-    /** Retained offers of all applications that no present member offers. */
+    /** Returns the offers kept from absent backends, for the applications that no present member serves. */
     private Stream<Offer> neededRetained() {
         return leftovers.values().stream().flatMap(application -> application.retained().needed().stream());
     }
 
-    /** Returns the away backends whose endpoints get requests if they are reachable. */
+    /**
+     * Returns the backends that have left the cluster but that an application still depends on. Their endpoints keep
+     * receiving requests while they are reachable.
+     */
     Set<String> neededSources() {
         return neededRetained().map(Offer::source).collect(Collectors.toSet());
     }
 
-    /** Returns the TCP endpoints of away backends that get requests if they are reachable. */
+    /**
+     * Returns the TCP endpoints that are still needed although their backend is absent. These endpoints keep receiving
+     * requests while they are reachable.
+     */
     Set<InetSocketAddress> neededEndpoints() {
         return neededRetained()
                 .filter(offer -> offer.protocol().usesTcp())
@@ -276,7 +298,9 @@ final class ApplicationTable {
         return unreachable;
     }
 
-    /** Takes the result of {@link ReachabilityChecks#unreachable}, and returns whether any application is affected. */
+    /**
+     * Applies the result of {@link ReachabilityChecks#unreachable}, and returns whether any application is affected.
+     */
     boolean setUnreachable(Map<InetSocketAddress, Uptime> next) {
         Set<InetSocketAddress> changed = Difference.keys(unreachable, next);
         changed.removeIf(endpoint -> unreachable.containsKey(endpoint) && next.containsKey(endpoint));
@@ -290,9 +314,9 @@ final class ApplicationTable {
     }
 
     /**
-     * Removes all offers of a source, including retained ones.
+     * Removes all offers of a source, including retained offers.
      *
-     * @param onPurpose whether routes that nobody else offers become free at once
+     * @param onPurpose whether to immediately release the routes that no other source offers
      */
     void remove(String source, boolean onPurpose) {
         quota.remove(source);
@@ -314,14 +338,14 @@ final class ApplicationTable {
                 .toList();
     }
 
-    /** Forgets an application at once if nobody offers it. */
+    /** Removes an application immediately if no source offers it. */
     void forgetIfOnlyRemembered(String name) {
         change(
                 name,
                 application -> application.isOnlyRemembered() ? application.withoutRemembered(context) : application);
     }
 
-    /** The endpoints that any source offers now. */
+    /** Returns the endpoints currently offered by all sources. */
     Set<InetSocketAddress> allEndpoints() {
         return namesBySource.keySet().stream()
                 .flatMap(source -> endpoints(source).all().stream())
@@ -329,9 +353,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Lets tenants' offers move to other names. An application that is left empty is forgotten at once: it is not lost.
+     * Registers the tenants' applications again, because their names may have changed. An old name that is no longer
+     * used is removed immediately, instead of being remembered as a lost application.
      *
-     * @param replaceAll replaces the offers of all sources, away ones included
+     * @param replaceAll replaces the offers of all sources, including absent sources
      */
     void rename(Runnable replaceAll) {
         List<String> served = namesOf(RegisteredApplication::hasOffers);
@@ -349,7 +374,8 @@ final class ApplicationTable {
     /**
      * Adds or replaces offers of a source.
      *
-     * @param mayBeGone the applications that the source no longer offers, unless they are in {@code offers}
+     * @param mayBeGone the applications to check for withdrawal. If one of them is missing from {@code offers}, the
+     *     source no longer offers it
      * @param removed tests whether an application was removed on purpose, in which case its routes are not remembered
      */
     void replace(String source, Set<String> mayBeGone, Map<String, Offer> offers, Predicate<String> removed) {
@@ -366,7 +392,7 @@ final class ApplicationTable {
         List<String> gone =
                 mayBeGone.stream().filter(name -> !accepted.contains(name)).toList();
         if (!gone.isEmpty() || !names(source).containsAll(accepted)) {
-            // The previous plan shares the set.
+            // Copy the set, because it is shared with the previous plan.
             Set<String> all = new LinkedHashSet<>(names(source));
             gone.forEach(all::remove);
             all.addAll(accepted);
@@ -380,7 +406,11 @@ final class ApplicationTable {
         limitTrustedRemembered();
     }
 
-    /** What is remembered of members with the cluster secret gives way to what they offer now. */
+    /**
+     * Enforces the heap quota of trusted members, which are those with the cluster secret. If the quota is exceeded,
+     * applications that they no longer announce are forgotten, oldest first. This makes room for their running
+     * applications.
+     */
     private void limitTrustedRemembered() {
         List<RegisteredApplication> latestFirst = leftovers.values().stream()
                 .filter(application -> application.isOnlyRemembered() && application.isTrusted())
@@ -396,9 +426,9 @@ final class ApplicationTable {
     }
 
     /**
-     * Bounds what is remembered of members with join tokens. Otherwise one that offers other names every second would
-     * fill the heap. Members whose tokens allow the same get at most a quarter, so that they do not push out the
-     * others.
+     * Limits the heap used for remembering tenants' applications that are no longer announced. Otherwise, a tenant that
+     * announced new names every second could fill the heap. Each tenant gets at most a quarter of the budget, so that
+     * it cannot displace other tenants. Members with identical token rights count as one tenant.
      */
     private void limitRemembered() {
         List<RegisteredApplication> latestFirst = leftovers.values().stream()
@@ -425,7 +455,7 @@ final class ApplicationTable {
     }
 
     /**
-     * Forgets applications that nobody has offered for long enough.
+     * Removes applications that have had no offer for {@code rememberFor}.
      *
      * @return whether anything changed
      */
@@ -441,7 +471,7 @@ final class ApplicationTable {
         });
     }
 
-    /** When {@link #expire} has to be called next. */
+    /** Returns when {@link #expire} must next be called. */
     Optional<Uptime> deadline(Duration rememberFor) {
         return leftovers.values().stream()
                 .flatMap(application ->

@@ -16,7 +16,7 @@ record AssignedRoutes(
         Map<String, List<Route>> connections,
         Map<String, RouteList> byApplication) {
 
-    /** All that an assignment depends on. */
+    /** All inputs of a route assignment. */
     record Basis(
             long claims,
             RegistryPolicy.Forwarding forwarding,
@@ -24,7 +24,9 @@ record AssignedRoutes(
             Map<String, Set<ClosedPaths.Key>> obstacles,
             boolean limitedWait) {}
 
-    /** Assigns the routes. An application whose routes have not changed keeps the list that it has in {@code previous}. */
+    /**
+     * Assigns the routes. If an application's routes have not changed, its route list from {@code previous} is reused.
+     */
     static AssignedRoutes assign(ApplicationTable table, PlanPolicy policy, @Nullable AssignedRoutes previous) {
         Basis basis = new Basis(
                 table.claims().revision(),

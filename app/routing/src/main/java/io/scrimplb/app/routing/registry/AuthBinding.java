@@ -30,8 +30,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Gives each {@code auth} filter its owner and its login, and decides for each application which cookies and passwords it must
- * not get. Used for one spec.
+ * Binds each {@code auth} filter to its owner and login, and decides which cookies and passwords must be withheld from
+ * each application. An instance is used for a single spec.
  */
 final class AuthBinding {
 
@@ -42,10 +42,10 @@ final class AuthBinding {
 
     private final List<Finding> findings;
 
-    /** The users of one filter, and who has set it. */
+    /** The users of a password filter, and the owner that configured the filter. */
     private record Passwords(String owner, Set<String> users) {}
 
-    /** By the hosts that ask for them. */
+    /** The password filters that apply to each host. */
     private final Map<String, Set<Passwords>> passwords = new HashMap<>();
 
     AuthBinding(
@@ -77,7 +77,9 @@ final class AuthBinding {
             } else if (!locksOutItsLogin(upstream.name(), filter, auth)) {
                 AuthSpec.Scope scope = scope(upstream.name(), filter, auth);
                 FilterSpec bound = filter.map(same -> auth.in(scope));
-                // Nobody knows the headers of an unknown login, so clients could send them on open paths.
+                // If the filter names an unknown authentication service, extend it to the whole domain. The proxy
+                // cannot strip that service's identity headers without knowing them, so clients could forge them on any
+                // path left uncovered.
                 filters.add(
                         !auth.login().isEmpty() && scope.login().isEmpty() ? AuthSpec.forWholeDomains(bound) : bound);
             }
@@ -85,7 +87,10 @@ final class AuthBinding {
         return upstream.withOnly(filters);
     }
 
-    /** A filter for all applications also covers the login's own pages, which nobody could reach then. */
+    /**
+     * Returns whether an {@code auth} filter would require users to sign in before they can reach the sign-in page.
+     * This happens when a default filter for all applications also covers the application that serves that page.
+     */
     private boolean locksOutItsLogin(String name, FilterSpec filter, AuthSpec auth) {
         return !(filter instanceof ConditionalSpec conditional
                         && conditional.when().readsPath())
@@ -114,7 +119,10 @@ final class AuthBinding {
                 .orElse(List.of());
     }
 
-    /** Whether the clients of a tenant's application send the operator's passwords, or the session of a login. */
+    /**
+     * Returns whether requests to a tenant's application carry credentials that the operator manages: either passwords
+     * or a login session.
+     */
     static boolean usesOperatorsLogin(RegistryPolicy policy, String name, List<FilterSpec> filters, Set<String> hosts) {
         List<FilterSpec> withLogin = filters.stream()
                 .filter(filter -> filter.unconditional() instanceof AuthSpec auth
@@ -135,7 +143,7 @@ final class AuthBinding {
         return Optional.of(login);
     }
 
-    /** Reports a fault if it affects a host. */
+    /** Reports a login misconfiguration if it affects any host. */
     private void report(String name, List<String> affected, LoginMisfit misfit) {
         if (!affected.isEmpty()) {
             report(RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
@@ -181,7 +189,8 @@ final class AuthBinding {
                 cookies.addAll(login.cookies());
             }
         }
-        // A service for forward auth may accept passwords too, and only it knows whose.
+        // If a tenant's application uses forward auth, strip every user's password from its requests. The auth service
+        // may accept passwords, and we cannot tell which user names belong to it.
         boolean forwardsPasswords =
                 !tenants.isEmpty() && used.stream().anyMatch(login -> login.kind() instanceof LoginConfig.Forward);
         Set<String> users = forwardsPasswords ? Set.of(AuthGuardSpec.ANY_USER) : foreignUsers(name, tenants);
@@ -203,14 +212,22 @@ final class AuthBinding {
                         .toList());
     }
 
-    /** With a limit for each password, a tenant could test guesses at full speed: the right one gets the 429 of its user. */
+    /**
+     * Prevents a rate limit from being keyed on the Authorization header.
+     *
+     * <p>Otherwise a tenant could use the limit to guess passwords. Once a real user has hit the limit, a request with
+     * the same password also gets 429, which reveals that the guess was right.
+     */
     private static FilterSpec blindToPasswords(FilterSpec filter) {
         return filter instanceof RateLimitSpec limit && limit.header().equalsIgnoreCase("Authorization")
                 ? new RateLimitSpec(limit.requests(), limit.per(), limit.burst(), "", limit.tenant())
                 : filter;
     }
 
-    /** The choice of an endpoint would tell a tenant some bits of a hash of the password. */
+    /**
+     * Prevents hash-based balancing on the Authorization header. By watching which endpoint receives a request, a
+     * tenant could learn some bits of the password's hash.
+     */
     private static BalancePolicy blindToPasswords(BalancePolicy policy) {
         if (policy instanceof BalancePolicy.Sticky sticky) {
             return new BalancePolicy.Sticky(blindToPasswords(sticky.first()), sticky.cookie());
@@ -220,7 +237,10 @@ final class AuthBinding {
                 : policy;
     }
 
-    /** A browser sends a password to every path of the host that asks for it, also to those of another owner. */
+    /**
+     * Returns the users whose passwords must be withheld from an application. A browser sends a password to every path
+     * on the host, including paths that belong to another owner.
+     */
     private Set<String> foreignUsers(String name, Set<String> tenants) {
         if (tenants.isEmpty() || passwords.isEmpty()) {
             return Set.of();
@@ -236,7 +256,10 @@ final class AuthBinding {
                 .collect(Collectors.toSet());
     }
 
-    /** Conditions see what the client has sent. With one on the beginning of a secret, a tenant could read it letter by letter. */
+    /**
+     * Returns whether a filter's condition tests a cookie or password that the tenant must not see. Conditions run
+     * before these secrets are stripped, so a tenant could use prefix matches to guess one character at a time.
+     */
     private static boolean probes(FilterSpec filter, Set<String> cookies, Set<String> users) {
         return filter instanceof ConditionalSpec conditional
                 && Stream.concat(Stream.of(conditional.when()), conditional.unless().stream())
@@ -251,7 +274,7 @@ final class AuthBinding {
                                                 && value.matches("basic +[^ *].*")));
     }
 
-    /** The tenants that get its requests. They may serve beside the operator. */
+    /** Returns the tenants that receive an application's requests, possibly alongside the operator. */
     private Set<String> tenants(String name) {
         RegisteredApplication application = application(name);
         return Stream.concat(

@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Limits for how many names of members with join tokens certificates are ordered. Authorities count orders over hours
- * and days, for the whole account. So a name still counts for a while after it was given up: otherwise a member that
- * keeps changing its names would use up everybody's orders. Not thread-safe.
+ * Limits the number of host names for which members with join tokens can get certificates. CAs rate-limit the whole
+ * account over hours and days, so a name keeps counting for a while after it is released. Otherwise, a member that kept
+ * changing its names could exhaust the rate limit for everyone. Not thread-safe.
  */
 final class CertificateQuota {
     /**
-     * Names of members whose tokens allow the same. Let's Encrypt issues 50 certificates a week for a registered
-     * domain.
+     * Maximum number of names for members with identical token rights. Let's Encrypt issues 50 certificates per
+     * registered domain per week.
      */
     static final int MAX_NAMES_PER_TOKEN = 50;
     /**
@@ -23,20 +23,26 @@ final class CertificateQuota {
      * {@code acme} module handles, which leaves room for the operator's names.
      */
     static final int MAX_LIMITED_NAMES = 1_000;
-    /** How long a name counts after it was given up: the time over which Let's Encrypt counts orders. */
+    /**
+     * How long a host name still counts toward the certificate quota after its application has stopped using it. This
+     * matches the period over which Let's Encrypt limits new orders.
+     */
     static final Duration COUNTED = Duration.ofHours(3);
 
     private static final Uptime IN_USE = new Uptime(Duration.ofSeconds(Long.MAX_VALUE));
 
-    /** When each name was given up, by the rights of the tokens; {@link #IN_USE} while it is in use. */
+    /**
+     * The time at which each host name stopped being used, or {@link #IN_USE} if it is still used. The names are
+     * grouped by the rights of the join token that requested them.
+     */
     private final Map<Claims, Map<String, Uptime>> names = new HashMap<>();
 
     private int all;
     private boolean refused;
 
     /**
-     * Returns the quota for the next plan, without the names that were given up long enough ago. Names that the next plan
-     * does not ask for count as given up.
+     * Returns a copy of this quota for the next routing plan. In the copy, each host name is marked as released until
+     * that plan requests it again. Names that were released long enough ago are dropped.
      */
     CertificateQuota next(Uptime now) {
         CertificateQuota next = new CertificateQuota();
@@ -52,7 +58,10 @@ final class CertificateQuota {
         return next;
     }
 
-    /** Whether a certificate may be ordered for a name. Ask for names with {@link #has} first. */
+    /**
+     * Requests quota for a name and returns whether its certificate may be ordered. Names for which {@link #has} is
+     * true should be requested first.
+     */
     boolean grant(Claims rights, String host) {
         Map<String, Uptime> own = names.computeIfAbsent(rights, token -> new HashMap<>());
         if (!own.containsKey(host)) {
@@ -66,12 +75,15 @@ final class CertificateQuota {
         return true;
     }
 
-    /** Whether a name was granted before and still counts. */
+    /** Returns whether a name was granted earlier and still counts toward the quota. */
     boolean has(Claims rights, String host) {
         return names.getOrDefault(rights, Map.of()).containsKey(host);
     }
 
-    /** When a refused name may be granted; empty if none was refused or none is given up. */
+    /**
+     * Returns when quota will become available for a rejected name. Returns empty if no name was rejected or no name
+     * has been released.
+     */
     Optional<Uptime> deadline() {
         return !refused
                 ? Optional.empty()

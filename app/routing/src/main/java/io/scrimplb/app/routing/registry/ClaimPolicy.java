@@ -7,19 +7,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What backends may ask for, and what they get by default.
+ * Defines which ports and domains backends may claim, and the defaults that apply to them.
  *
- * @param allowedListenPorts ports that a backend may have opened; the default listen port is always allowed
- * @param allowedDomains domains that a backend may claim, in lower case; empty allows any. {@code shop.example.com}
- *     allows that host. {@code *.example.com} allows every host below {@code example.com} at any depth, and wildcards
- *     below or equal to it, but not {@code example.com} itself. {@code *} allows any. If the list lacks {@code *}, an
- *     application without domains is refused, because it would answer for all
- * @param defaultListenPort port that is always open, and the port of applications without a listen port; 0 lets the
- *     system choose, for tests
- * @param defaults settings of applications that set none
- * @param tls which listeners speak TLS
- * @param names which tenants have plain names
- * @param consoleDomain the host of the console, of which no application gets anything
+ * @param allowedListenPorts the listen ports that a backend may request; the default listen port is always allowed
+ * @param allowedDomains the domains that a backend may claim, in lower case. An empty list or {@code *} allows any
+ *     domain. {@code shop.example.com} allows that host only. {@code *.example.com} allows all hosts and wildcards
+ *     below {@code example.com} at any depth, but not {@code example.com} itself. If domains are restricted, an
+ *     application without domains is rejected because it would match every host
+ * @param defaultListenPort the port that is always open and is used by applications without a listen port; 0 selects an
+ *     ephemeral port for tests
+ * @param defaults the default application settings
+ * @param tls determines which listeners use TLS
+ * @param names determines which tenants may use plain application names
+ * @param consoleDomain the console's host, on which no application gets any route
  */
 public record ClaimPolicy(
         List<PortRange> allowedListenPorts,
@@ -34,7 +34,9 @@ public record ClaimPolicy(
         allowedDomains = List.copyOf(allowedDomains);
     }
 
-    /** A policy in which no tenant has a plain name. */
+    /**
+     * Creates a policy under which every tenant's application gets a qualified name, such as {@code blog@example.com}.
+     */
     public ClaimPolicy(
             List<PortRange> allowedListenPorts,
             List<String> allowedDomains,
@@ -55,7 +57,7 @@ public record ClaimPolicy(
         return new ClaimPolicy(allowedListenPorts, allowedDomains, defaultListenPort, other, tls, names, consoleDomain);
     }
 
-    /** Whether the console is served at its domain, which it is only by HTTPS. */
+    /** Returns whether the console is served at its domain, which requires HTTPS. */
     boolean servesConsole() {
         return consoleDomain.isPresent() && tls.on() && tls.terminates(defaultListenPort);
     }
@@ -64,7 +66,10 @@ public record ClaimPolicy(
         return port == defaultListenPort || allowedListenPorts.stream().anyMatch(range -> range.contains(port));
     }
 
-    /** Whether a port stays an HTTP port whoever claims it: the default port, and the one that redirects to https. */
+    /**
+     * Returns whether a port is reserved for HTTP, regardless of which protocols applications request on it. This
+     * applies to the default port and the port that redirects to HTTPS.
+     */
     boolean isHttpOnly(ListenPort port) {
         return !port.udp() && (port.number() == defaultListenPort || tls.redirects(port.number()));
     }

@@ -17,8 +17,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All claims, by host. Hosts that an application claimed together share one list, so another host costs only a map
- * entry. {@link RouteAssignment} decides who gets what.
+ * Records which routes each application has requested (its claims), by host. When an application requests the same
+ * paths on several hosts, those hosts share one list of claims, so each additional host costs only a map entry. {@link
+ * RouteAssignment} resolves conflicts between the claims.
  */
 final class ClaimTable {
     private SortedMap<String, List<RouteClaim>> hosts = new TreeMap<>();
@@ -40,7 +41,10 @@ final class ClaimTable {
         shared = true;
     }
 
-    /** Must be called before a claim or the use of a port changes, so that the previous plan stays as it is. */
+    /**
+     * Copies the maps if they are still shared with the previous plan. Must be called before any modification, so that
+     * the previous plan is not affected.
+     */
     void unshare() {
         if (shared) {
             hosts = new TreeMap<>(hosts);
@@ -60,12 +64,12 @@ final class ClaimTable {
         ports.values().forEach(PortUsage::settle);
     }
 
-    /** Grows with each change that can matter for a {@link RouteAssignment}. */
+    /** Returns a number that increases with every change that could affect a {@link RouteAssignment}. */
     long revision() {
         return sequence;
     }
 
-    /** The claims on each host, in order of priority. */
+    /** Returns the claims on each host, in order of priority. */
     SortedMap<String, List<RouteClaim>> hosts() {
         return Collections.unmodifiableSortedMap(hosts);
     }
@@ -74,7 +78,7 @@ final class ClaimTable {
         return hosts.getOrDefault(host, List.of());
     }
 
-    /** The use of each claimed port. */
+    /** Returns the usage of each claimed port. */
     SortedMap<ListenPort, PortUsage> ports() {
         return Collections.unmodifiableSortedMap(ports);
     }
@@ -84,17 +88,18 @@ final class ClaimTable {
     }
 
     /**
-     * Replaces the routes that an application asks for. Paths that it keeps asking for keep their position in time.
+     * Replaces the routes that an application requests. The oldest request for a route wins, so paths that the
+     * application already requested keep their original age.
      *
-     * @param before the requests of the previous call
+     * @param before the requests passed as {@code after} in the previous call
      */
     void replace(String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
         apply(new Change(application, false, after, ++sequence), before);
     }
 
     /**
-     * Replaces the claims that {@link ClosedPaths} has made for an application. They are kept separately from its other
-     * claims.
+     * Replaces an application's reserved routes. The {@link ClosedPaths} class reserves them in case the application
+     * disappears. They are kept separately from the routes that the application itself requests.
      */
     void replaceClosed(
             String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
@@ -121,8 +126,11 @@ final class ClaimTable {
     }
 
     /**
-     * For each path that a container claims on a host, moves the files of the same owner directly in front of it, in their
-     * existing order. No claim moves back, so nobody else who waits for the path can get it this way.
+     * Gives applications defined in files priority over the same owner's containers, where both claim the same path on
+     * this host.
+     *
+     * <p>The files' claims move directly ahead of the container's claim and keep their relative order. Moving the
+     * container back instead could hand the path to a third application that is waiting for it.
      */
     private void moveFilesForward(String host, FilePriority priority) {
         for (RouteClaim claim : at(host)) {
@@ -143,7 +151,9 @@ final class ClaimTable {
         }
     }
 
-    /** Gives some paths of a claim another position. Its other paths keep theirs. */
+    /**
+     * Moves the given paths of a claim to a new position in the priority order. The claim's other paths do not move.
+     */
     private void move(String host, RouteClaim claim, List<String> paths, Claimant position) {
         unshare();
         sequence++;
@@ -169,16 +179,17 @@ final class ClaimTable {
         before.forEach(request -> concerned.addAll(request.routes().hosts()));
         change.requests.forEach(request -> concerned.addAll(request.routes().hosts()));
         concerned.forEach(change::at);
-        // Last, so that an application that changes its claims on a port does not lose the port to one that waits for
-        // it.
+        // Reassign the ports only after all hosts have been updated. Midway through, the application may briefly have
+        // no routes on its port, and would lose the port to another application.
         change.touched.forEach(PortUsage::settle);
         change.touched.stream().filter(PortUsage::isEmpty).forEach(port -> ports.remove(port.port()));
     }
 
     /**
-     * A change of one application, host by host. Its hosts share equal claims and lists. A list is looked up by the
-     * identity of the list that it replaces: thousands of applications may claim a host, and hashing all of them for
-     * each change would take seconds.
+     * Applies a change of one application's requested routes, host by host.
+     *
+     * <p>To save memory, hosts that end up with equal claims share one list. These lists are cached by the identity of
+     * the list that they replace, because repeatedly hashing lists with thousands of entries would take seconds.
      */
     private final class Change {
         private final String application;
@@ -245,7 +256,7 @@ final class ClaimTable {
             touched.add(port);
         }
 
-        /** The application's new claims on a host, in order of priority. */
+        /** Returns the application's new claims on a host, in order of priority. */
         private List<RouteClaim> claimsAt(String host, List<RouteClaim> own) {
             List<RouteClaim> created = new ArrayList<>();
             for (RouteClaim.Request one : requests) {
@@ -268,7 +279,7 @@ final class ClaimTable {
             return created;
         }
 
-        /** Adds paths to the claim of the same claimant, or as a new claim. */
+        /** Adds paths to the claimant's existing claim, or creates a new claim. */
         private void add(List<RouteClaim> created, RouteSet routes, Claimant claimant, List<String> paths) {
             if (paths.isEmpty()) {
                 return;
@@ -303,7 +314,7 @@ final class ClaimTable {
         }
     }
 
-    /** The paths that are in both lists; returns the first list itself if it has no others. */
+    /** Returns the paths that are in both lists. If no path is filtered out, the result is {@code paths} itself. */
     static List<String> common(List<String> paths, List<String> others) {
         if (paths.equals(others)) {
             return paths;
@@ -311,7 +322,9 @@ final class ClaimTable {
         return select(paths, others, true);
     }
 
-    /** The paths that are only in the first list; returns that list itself if none is in the other. */
+    /**
+     * Returns the paths that are not in {@code others}. If no path is filtered out, the result is {@code paths} itself.
+     */
     static List<String> without(List<String> paths, List<String> others) {
         if (paths.equals(others)) {
             return List.of();
@@ -334,7 +347,7 @@ final class ClaimTable {
         return selected == null ? paths : selected;
     }
 
-    /** The claim with the highest priority on a port, of one kind. */
+    /** Returns the highest-priority claim of the given kind on a port, or null if there is none. */
     static @Nullable RouteClaim first(List<RouteClaim> claims, int port, Route.Kind kind) {
         for (RouteClaim claim : claims) {
             if (claim.port() == port && claim.kind() == kind) {

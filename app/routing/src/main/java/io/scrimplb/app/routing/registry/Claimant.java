@@ -4,13 +4,15 @@ import io.scrimplb.membership.Claims;
 import java.util.Comparator;
 
 /**
- * An application that claims routes, and its priority. Of several claimants of a route the smallest one gets it: the best
- * rank first, then the earliest.
+ * An application that claims routes, together with its priority. If several claim the same route, the one that sorts
+ * first wins. Claimants sort by rank, then oldest first.
  *
- * @param sequence position in time; grows with each change of an application's claims
- * @param rights what the join token of the members behind the application allows; unlimited for the operator's machines
- * @param promotedFrom the claimant's own position if {@code sequence} is borrowed from another claimant, directly in front of
- *     which this one stands; otherwise 0
+ * <p>A claimant can be promoted to sort directly ahead of another one. It then takes over that claimant's sequence
+ * number.
+ *
+ * @param sequence a counter that orders claims by age; lower is older
+ * @param rights what the join token of the application's members allows; unlimited for the operator's machines
+ * @param promotedFrom the original sequence number of a promoted claimant; otherwise 0
  */
 record Claimant(Rank rank, long sequence, String application, Claims rights, long promotedFrom)
         implements Comparable<Claimant> {
@@ -19,22 +21,25 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
             .thenComparingLong(Claimant::promotedFrom)
             .thenComparing(Claimant::application);
 
-    /** Who stands behind a claim. A better rank wins, even if it came later. */
+    /** The origin of a claim, from highest to lowest priority. A higher rank wins even against an older claim. */
     enum Rank {
         /** The load balancer's own configuration file. */
         STATIC,
         /** The operator's machines: members with the cluster secret, or with a token without limits. */
         TRUSTED,
         /**
-         * The same, gone. The application answers 503 until another trusted one claims the route.
-         * Tenants do not get it meanwhile, so waiting for a restart gains them nothing.
+         * An operator's application whose machines are gone. Its routes return 503 until another trusted application
+         * claims them. Tenants cannot take them over, for example during a restart.
          */
         TRUSTED_REMEMBERED,
-        /** The operator's {@link ClosedPaths}. They answer 503, and are never forgotten. */
+        /**
+         * A claim that blocks the routes of one of the operator's applications with 503; see {@link ClosedPaths}. It
+         * never expires.
+         */
         TRUSTED_CLOSED,
-        /** Tenants. */
+        /** A tenant's application. */
         LIMITED,
-        /** Tenants that are gone. */
+        /** A tenant's application whose machines are gone. */
         LIMITED_REMEMBERED,
         /** The {@link ClosedPaths} of tenants. */
         LIMITED_CLOSED;
@@ -47,12 +52,15 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
             return this == TRUSTED_CLOSED || this == LIMITED_CLOSED;
         }
 
-        /** Whether the application has no endpoint left. */
+        /** Returns whether this rank is for applications that have no endpoints left. */
         boolean remembered() {
             return this == TRUSTED_REMEMBERED || this == LIMITED_REMEMBERED || closed();
         }
 
-        /** Whether a claim keeps its position in time when it changes to the other rank. */
+        /**
+         * Returns whether a route claim keeps its age when it changes from this rank to {@code other}. Age matters
+         * because the oldest claim within a rank wins the route.
+         */
         boolean isLike(Rank other) {
             return this == other || (limited() && other.limited() && !closed() && !other.closed());
         }

@@ -14,26 +14,33 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the places that answer 503 whenever a certain application does not serve them; see {@link ClosedPaths}. Load
- * balancers save and exchange these entries, and the entry with the later timestamp wins. Immutable.
+ * Records the routes of a protected application, so that they answer 503 whenever the application does not serve them;
+ * see {@link ClosedPaths}. Load balancers save and exchange these entries, and the entry with the later timestamp wins.
+ * Immutable.
  *
  * @param name the name of the application, as in {@link ApplicationNames}
  * @param rights the rights of the application's owner
- * @param places empty once the places have been reopened. The entry is kept even then, so that an older copy cannot
- *     close them again
+ * @param places the routes; empty once they have been reopened. An empty entry is kept as a tombstone, so that an older
+ *     copy cannot close the routes again
  * @param stampMillis when the entry was written, in milliseconds since 1970
  * @param removed whether the entry was written by {@code scrimp remove}
- * @param rivals the competitors for the places. They are forgotten once the places have been reopened
+ * @param rivals other definitions that compete for the routes; cleared once the routes have been reopened
  */
 public record ClosedPath(
         String name, Claims rights, List<Place> places, long stampMillis, boolean removed, Rivals rivals) {
-    /** Number of characters in names, domains, paths and rights that count as one additional route towards the limits. */
+    /**
+     * Converts the size of an entry's text to routes, the unit of the storage limits. Every this many characters of
+     * names, domains, paths and rights count as one extra route.
+     */
     private static final int CHARS_PER_ROUTE = 100;
 
-    /** An unknown domain stands for all sites of its owner, so it counts as this many domains towards the limits. */
+    /**
+     * How many domains an unparseable domain counts as toward the storage limits. The intended site is unknown, so the
+     * paths have to be blocked on all of the owner's sites.
+     */
     private static final int DOMAINS_IF_UNKNOWN = 50;
 
-    /** Orders entries by timestamp. If the timestamps are equal, the entry with more places counts as newer. */
+    /** Orders entries by timestamp. In a tie, the entry with the longer {@code places} list counts as newer. */
     static final Comparator<ClosedPath> OLDEST_FIRST = Comparator.comparingLong(ClosedPath::stampMillis)
             .thenComparingInt(entry -> entry.places().size())
             .thenComparing(ClosedPath::toString);
@@ -47,15 +54,17 @@ public record ClosedPath(
     }
 
     /**
-     * The routes of a definition as they were written. Each load balancer resolves them with its own policy and the
-     * owner's rights. They therefore follow a change of the default port, and an owner cannot close a route that it has
-     * no right to claim.
+     * The routes of an application as written in its definition.
      *
-     * @param protocol every HTTP protocol is stored as {@code HTTP}. Places of {@code tcp} and {@code udp} are never
-     *     closed
+     * <p>Each load balancer derives the routes to block from this, using its current policy and the owner's rights.
+     * Blocking therefore still works after the default port changes, and an owner can block only routes that it may
+     * serve.
+     *
+     * @param protocol every HTTP protocol is stored as {@code HTTP}. Routes of {@code tcp} and {@code udp} applications
+     *     are never blocked
      * @param listenPort null for the default port
      * @param domains empty for any host
-     * @param permitted whether the routes belong to a static backend, which needs no permission to claim them
+     * @param permitted whether the routes belong to a static backend, which needs no permission to use them
      */
     public record Place(
             @JsonProperty("tls") ApplicationProtocol protocol,
@@ -66,14 +75,18 @@ public record ClosedPath(
             @JsonProperty(required = true) List<String> domains,
             @JsonProperty(required = true) List<String> paths,
             @JsonProperty("static") boolean permitted) {
-        /** Closes nothing. It gives an entry to a container whose routes cannot fall to another application, to remember its protection. */
+        /**
+         * An empty set of routes, for an entry that only records a container's protective filters. It is used when the
+         * container's requests cannot fall through to another application, so that no route needs blocking.
+         */
         static final Place NOWHERE = new Place(ApplicationProtocol.HTTP, null, List.of(), List.of(), false);
 
         public Place {
             protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
             domains = domains.stream().sorted().toList();
-            // The root of the default host needs no closing, because no other application lies behind it.
-            // The root of an unknown domain is left open, because closing it would close all sites.
+            // Block the path "/" only if a specific domain is known. With no domain, there is no broader route for
+            // requests to fall through to. With an unparseable domain, blocking "/" would take down all of the owner's
+            // sites.
             boolean anyHost = domains.stream().allMatch(Application.UNKNOWN_DOMAIN::equals);
             paths = paths.stream()
                     .filter(path -> !(anyHost && path.equals("/")))
@@ -90,12 +103,18 @@ public record ClosedPath(
                     permitted);
         }
 
-        /** Returns whether another application could get the requests for this place if it were not closed. */
+        /**
+         * Returns whether requests for these routes could be routed to another application if this application
+         * disappeared.
+         */
         public boolean canFallThrough() {
             return !protocol.takesWholePort() && !paths.isEmpty();
         }
 
-        /** Whether one of its domains could not be read. Its paths, except the root, are then closed on all sites of its owner. */
+        /**
+         * Returns whether one of the domains could not be parsed. In that case, all paths except the root are closed on
+         * all of the owner's sites.
+         */
         boolean hasUnknownDomain() {
             return domains.contains(Application.UNKNOWN_DOMAIN);
         }
@@ -119,8 +138,8 @@ public record ClosedPath(
     }
 
     /**
-     * Returns the size of this entry for the limits of {@link ClosedPaths}: one for each path on each domain, plus a
-     * surcharge for long texts. The result is at least 1.
+     * Returns how many routes this entry counts as in the storage limits of {@link ClosedPaths}. Each combination of
+     * domain and path counts as one route, and long texts add more. The result is at least 1.
      */
     int routes() {
         int routes = 0;

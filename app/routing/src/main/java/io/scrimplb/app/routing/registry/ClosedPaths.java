@@ -29,47 +29,57 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents another application from getting the requests for a protected application that has disappeared, or for an
- * application whose definition cannot be read. Such requests get 503 instead. Not thread-safe.
+ * Blocks ("closes") the routes of a protected application that has disappeared, or of an application whose definition
+ * cannot be read. Requests get 503 instead of falling through to another application. For example, requests for a
+ * password-protected {@code /admin} must not reach the unprotected application at {@code /}. Not thread-safe.
  *
  * <p>As soon as such a definition is seen, its routes are recorded in an <em>entry</em> (a {@link ClosedPath}). The
- * entry claims those routes in the {@link ClaimTable} with the lowest rank that its owner can have, so the claim takes
- * effect when the application stops serving them, for whatever reason. Only the owner can reopen the routes, with a new
- * definition or with {@code scrimp remove}. A definition that was already waiting does not count as new; see
- * {@link Rivals}.
+ * entry claims the routes in the {@link ClaimTable} with its owner's lowest priority, so it takes effect only when the
+ * application stops serving them.
+ *
+ * <p>Only the owner can reopen the routes, with a new definition or with {@code scrimp remove}. A definition that was
+ * already waiting for the routes does not count as new; see {@link Rivals}.
  *
  * <p>A <em>source</em> is anything that offers applications, such as a backend or a static backend in the
  * configuration.
  */
 final class ClosedPaths {
     /**
-     * Maximum number of routes in the operator's entries, as counted by {@link ClosedPath#routes}. At this limit and
-     * the next two, new routes are not recorded; closed routes are never reopened to make room.
+     * Maximum number of routes recorded for the operator, as counted by {@link ClosedPath#routes}. Once this limit or
+     * one of the two tenant limits below is reached, new routes are not recorded. Closed routes are never reopened to
+     * make room.
      */
     static final int MAX_ROUTES_OF_OPERATOR = 5_000;
 
     /** Maximum number of routes in the entries of one tenant. */
     static final int MAX_ROUTES_PER_TENANT = 500;
 
-    /** Maximum number of routes in the entries of all tenants together. */
+    /** Maximum number of recorded routes, summed over all tenants. */
     static final int MAX_ROUTES_OF_TENANTS = 5_000;
 
     /**
-     * Maximum number of routes counted for reopened entries, of which the oldest are dropped. With all four limits
-     * reached, the entries fit into a file of 3 MB.
+     * Maximum number of routes in all tombstones. A tombstone records that closed paths were reopened. The oldest
+     * tombstones are dropped first. Even if every limit in this class is reached, the entries fit into a 3 MB file.
      */
     static final int MAX_REOPENED = 2_000;
 
     /**
-     * Maximum number of an owner's entries that close nothing, and only remember the protection of a container that is
-     * gone. The status does not report them, so nobody would remove them, and they would use up the limits above.
+     * Maximum number of entries, per owner, that only record the protective filters of a container that is gone. These
+     * entries block no routes and are invisible to users, so nobody removes them. Without this limit they would
+     * eventually use up the space for all entries.
      */
     private static final int MAX_GONE_CONTAINERS = 50;
 
-    /** How long an application has to be without a backend before it is reported as closed. A restart takes less. */
+    /**
+     * How long an application must be without a backend before it is reported as closed. This is longer than a restart
+     * takes.
+     */
     private static final Duration REPORT_AFTER = Duration.ofSeconds(15);
 
-    /** Maximum number of closed applications that are reported per owner, and of sites that one report lists. */
+    /**
+     * Maximum number of closed applications reported per owner. It also limits the number of sites listed in one
+     * report.
+     */
     private static final int MAX_REPORTED = 20;
 
     /**
@@ -113,7 +123,7 @@ final class ClosedPaths {
         }
     }
 
-    /** @param readable false if the source knows nothing but the place */
+    /** @param readable false if only the routes of the definition could be parsed */
     private record Offered(Key key, Place place, boolean readable) {}
 
     private record PortPath(int port, String path) {}
@@ -123,13 +133,16 @@ final class ClosedPaths {
     /** The entries by application name, with one entry per owner. The lists are immutable. */
     private final Map<String, List<ClosedPath>> entries = new TreeMap<>();
 
-    /** The claims that the entries have made in the claim table, by application name. */
+    /** The routes that are currently reserved in the claim table for each closed-path entry, by application name. */
     private final Map<String, List<RouteClaim.Request>> requests = new HashMap<>();
 
-    /** The names of the entries that have a place with an unknown domain. Their claims follow the sites of their owner. */
+    /**
+     * The names of the applications whose definition has an unparseable domain. Their paths are closed on all of the
+     * owner's sites, so the closed routes must be recomputed when those sites change.
+     */
     private final Set<String> withUnknownDomain = new TreeSet<>();
 
-    /** The protected and unreadable definitions of the sources that are present, by source. */
+    /** For each current source, its application definitions that are either protected or unreadable. */
     private final Map<String, Set<Offered>> offered = new HashMap<>();
 
     private final Map<Claims, Integer> routesByOwner = new HashMap<>();
@@ -142,7 +155,7 @@ final class ClosedPaths {
         this.claims = claims;
     }
 
-    /** Continues from the entries of the previous plan, which stay unchanged. */
+    /** Copies the entries of the previous plan. Later changes do not affect the original. */
     ClosedPaths(ClosedPaths original, ClaimTable claims) {
         this(claims, original.validator);
         revision = original.revision;
@@ -163,18 +176,18 @@ final class ClosedPaths {
         validator = next;
     }
 
-    /** Renews the claims of all entries. Call it after the policy of the claim table has changed. */
+    /** Recomputes the routes that each entry reserves. Call it after the policy of the claim table has changed. */
     void policyChanged() {
         entries.keySet().forEach(this::claim);
     }
 
-    /** Replaces the definitions of a source that is present. */
+    /** Replaces the application definitions that a source currently provides. */
     void define(String source, List<Definition> definitions, Instant now) {
         Set<Offered> own = new LinkedHashSet<>();
         for (Definition definition : definitions) {
             if (definition.needsEntry()) {
-                // If a definition has become unreadable but its last valid form still serves the same place, the place
-                // counts as readable.
+                // When a definition becomes unreadable, its source keeps serving the last valid version. If both have
+                // the same routes, count the definition as readable.
                 boolean readable = definition.readable()
                         || definitions.stream()
                                 .anyMatch(other -> other.readable()
@@ -195,7 +208,10 @@ final class ClosedPaths {
         }
     }
 
-    /** Drops the oldest of an owner's entries that exceed {@link #MAX_GONE_CONTAINERS}. */
+    /**
+     * Limits the number of entries that an owner has for departed containers, by dropping the oldest. The limit is
+     * {@link #MAX_GONE_CONTAINERS}.
+     */
     private void forgetGoneContainers(Claims owner, Instant now) {
         Set<Key> present = allOffered().stream().map(Offered::key).collect(Collectors.toSet());
         List<Key> surplus = all().stream()
@@ -209,9 +225,15 @@ final class ClosedPaths {
     }
 
     /**
-     * Reopens the places that an accepted definition replaces: the earlier places of the same application, and the
-     * places of the owner's other applications that it covers. A place that some source still defines stays closed. An
-     * earlier {@code scrimp remove} of the definition's name is cancelled.
+     * Unblocks the routes that a newly accepted definition supersedes, unless some source still defines them. These
+     * are:
+     *
+     * <ul>
+     * <li>the application's own earlier routes
+     * <li>routes of the owner's other applications that the new definition covers
+     * </ul>
+     *
+     * <p>Also cancels an earlier {@code scrimp remove} of the application.
      */
     private void reopenReplaced(Definition definition, Instant now) {
         if (isRemoved(definition.key())) {
@@ -259,28 +281,31 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the known rivals plus the offers of an application that are left out because of their filters or their
-     * owner.
+     * Adds an application's excluded definitions to its known rivals. A rival is a definition that must not take over
+     * the application's routes. A definition is excluded if it has different filters or a different owner.
      */
     private Rivals withOffers(Rivals known, Key key, RegisteredApplication application) {
         Rivals rivals = application.withoutSettled(known);
         for (Offer offer : application.offers()) {
             if (!offer.rights().equals(key.rights()) && rivals.isWaiting(key.name())) {
-                // Without a mark, the filters of this offer would be in force, and the owner would be left out on its
-                // return.
+                // Record that this offer comes from someone other than the application's owner. Otherwise its filters
+                // would take over while the owner is offline, and the returning owner would be rejected for having
+                // different filters.
                 rivals = rivals.withForeign(offer);
             }
         }
         Offer decisive =
                 application.mayHaveRivals() ? application.decisiveOffer().orElse(null) : null;
-        // An older container may be decisive until the application learns what another load balancer has recorded.
+        // Record the current filters, unless they come from an outdated container. Another load balancer may have
+        // reported a newer container that is not in effect here yet.
         return decisive != null && rivals.newerThan(decisive).isEmpty() && isProtected(application.name(), decisive)
                 ? application.withLeftOut(application.withContainersInForce(rivals, decisive), decisive)
                 : rivals;
     }
 
     private boolean isProtected(String name, Offer offer) {
-        // A source can have several definitions for one name, so the offer itself has to be checked too.
+        // A source can have several definitions with the same name. Finding the name is therefore not enough: also
+        // check that this particular definition is protected.
         return offered
                         .getOrDefault(offer.isStatic() ? Source.Configuration.handleOf(name) : offer.source(), Set.of())
                         .stream()
@@ -288,7 +313,7 @@ final class ClosedPaths {
                 && validator.isProtected(name, offer.terms().written());
     }
 
-    /** For each port and path of a host, its claimants in order of priority. */
+    /** Groups the claimants of a host by port and path, keeping each group in order of priority. */
     private static Collection<List<Claimant>> byRoute(List<RouteClaim> onHost) {
         Map<PortPath, List<Claimant>> claimants = new HashMap<>();
         for (RouteClaim claim : onHost) {
@@ -301,10 +326,11 @@ final class ClosedPaths {
     }
 
     /**
-     * For each entry that claims a route, records the other claimants of that route as its rivals. Protected
-     * applications of the entry's own owner are not rivals.
+     * Records which applications compete for a protected route. For each closed-path entry on the route, the other
+     * applications that request the route become the entry's rivals. A protected application with the same owner as the
+     * entry is not a rival.
      *
-     * @param inOrder the claimants of the route, in order of priority
+     * @param inOrder the applications that request the route, in order of priority
      * @param present the entries that some source currently defines
      * @param found the rivals of each entry, which this method extends
      */
@@ -321,7 +347,8 @@ final class ClosedPaths {
                         || (isProtected && !(foreign && other.rank().closed()))) {
                     continue;
                 }
-                // Of two protected applications, the later one waits, even after the earlier one has gone.
+                // Decide whether the other application must be kept off this route. Of two protected applications, the
+                // one that requested the route later is kept off, even after the earlier one has gone.
                 boolean waits = isProtected
                         ? closed.compareTo(other) < 0 && !shareProtection(closed, other, inOrder)
                         : behind || (foreign && !present.contains(key));
@@ -334,7 +361,10 @@ final class ClosedPaths {
         }
     }
 
-    /** Whether two tenants have one application with the same protection: they serve it together now, or the operator has set the filters. */
+    /**
+     * Returns whether two tenants share an application and protect it in the same way. This is the case if both tenants
+     * currently serve the application, or if the operator has set the application's filters.
+     */
     private boolean shareProtection(Claimant one, Claimant other, List<Claimant> all) {
         List<Key> serving = all.stream()
                 .filter(any -> !any.rank().remembered())
@@ -354,7 +384,10 @@ final class ClosedPaths {
         return next.isPresent() && put(next.get()) ? next : Optional.empty();
     }
 
-    /** The rivals of all entries with this name. */
+    /**
+     * Returns the definitions that compete for an application's routes, collected from all entries with the
+     * application's name.
+     */
     Rivals rivals(String name) {
         List<ClosedPath> named = entries.get(name);
         return named == null
@@ -362,14 +395,17 @@ final class ClosedPaths {
                 : named.stream().map(ClosedPath::rivals).reduce(Rivals::and).orElseThrow();
     }
 
-    /** Maps the name of each waiting application to the entries whose routes it must not get. */
+    /**
+     * Returns the applications that are blocked from taking over protected routes. Each application name is mapped to
+     * the closed-path entries that block it.
+     */
     Map<String, Set<Key>> obstacles() {
         Map<String, Set<Key>> obstacles = new HashMap<>();
         for (ClosedPath entry : all()) {
             for (String rival : entry.rivals().waitingApplications()) {
-                // A rival is let through if it is a protected application of the same owner, which counts as a new
-                // definition. It is also let through if both entries wait for each other, which happens only when load
-                // balancers disagree about which tenant was first.
+                // Keep the competing application off the entry's routes, with two exceptions. (1) It is also protected
+                // and has the same owner, so it counts as a replacement. (2) The two would block each other, which
+                // happens when load balancers disagree about which tenant was first.
                 boolean passes = entries.getOrDefault(rival, List.of()).stream()
                         .filter(own -> !own.equals(entry) && !own.places().isEmpty())
                         .anyMatch(own -> own.rights().equals(entry.rights())
@@ -383,8 +419,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Records the last known definitions of a source that is away. They may be out of date, so they neither reopen a
-     * place nor undo a {@code scrimp remove}.
+     * Records the protected routes from the last known definitions of a backend that has left the cluster. The
+     * definitions may be out of date, so they never reopen a closed route or undo a {@code scrimp remove}.
      */
     void defineAway(List<Definition> definitions, Instant now) {
         definitions.stream()
@@ -404,7 +440,9 @@ final class ClosedPaths {
         }
     }
 
-    /** The sources that are present and have a definition of a place, whether it can be read or not. */
+    /**
+     * Returns the sources that currently define the given routes for an application. Unreadable definitions count too.
+     */
     private Stream<String> sources(Key key, Place place) {
         return Stream.concat(sources(new Offered(key, place, true)), sources(new Offered(key, place, false)));
     }
@@ -420,15 +458,15 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the entries that {@code scrimp remove} would write, without changing anything. A place for which a source
-     * still has a readable definition stays recorded.
+     * Returns the entries that {@code scrimp remove} would write, without changing anything. Routes for which a source
+     * still has a readable definition stay recorded.
      *
      * @param name the application's name as the requesting member knows it. The operator may also name a tenant's
      *     application
      * @param rights the rights of the requesting member
      * @param withdrawing tests whether a source gives up its own definition with this command
-     * @param waitsForRemoval tests whether an application's rivals are to be forgotten even if all its places stay
-     *     recorded
+     * @param waitsForRemoval tests whether an application has excluded endpoints that the command should admit, even if
+     *     no route is reopened
      */
     List<ClosedPath> removals(
             String name, Claims rights, Predicate<String> withdrawing, Predicate<String> waitsForRemoval, Instant now) {
@@ -451,12 +489,15 @@ final class ClosedPaths {
         return removals;
     }
 
-    /** Whether the entry that a removal would replace closes any route, and does not only remember a container. */
+    /**
+     * Returns whether the entry that is about to be removed blocks any routes. Some entries block nothing and only
+     * record which filters protected a container.
+     */
     boolean closesRoutes(ClosedPath removal) {
         return places(new Key(removal)).stream().anyMatch(Place::canFallThrough);
     }
 
-    /** Whether a source that is present still has a definition for this entry that cannot be read. */
+    /** Returns whether any current source still defines the entry's application in a form that cannot be read. */
     boolean hasUnreadableDefinition(ClosedPath entry) {
         Key key = new Key(entry);
         return offered.values().stream()
@@ -479,19 +520,22 @@ final class ClosedPaths {
             if (newer && put(other)) {
                 taken.add(other);
                 if (!other.removed()) {
-                    // The other load balancer may have seen only an older container.
+                    // The peer's entry has replaced the local entry, but the peer may not have seen the newest
+                    // container. Merge the container information from the replaced entry back in.
                     setRivals(new Key(other), other.rivals().withContainersOf(before), now)
                             .ifPresent(taken::add);
                 }
             } else if (!newer && !isRemoved(new Key(other))) {
-                // Keep the rivals of the older entry too. The newer entry may come from a load balancer that started
-                // too late to see which definition was first.
+                // Keep the local entry, which is newer, but add the competing definitions (rivals) from the peer's
+                // entry. The newer entry may come from a load balancer that started too late to see who had the route
+                // first.
                 Key key = new Key(other);
                 setRivals(key, rivals(key).and(other.rivals()), now).ifPresent(taken::add);
             }
         }
         if (!taken.isEmpty()) {
-            // The other load balancer may not see all definitions, and a removal may have made room.
+            // Add the routes of all locally known definitions again. The peer's entries may lack some of them, and
+            // routes that exceeded a limit earlier may fit now.
             allOffered().stream()
                     .filter(one -> !isRemoved(one.key()))
                     .forEach(one -> close(one.key(), one.place(), now));
@@ -503,7 +547,10 @@ final class ClosedPaths {
         return entries.values().stream().flatMap(List::stream).toList();
     }
 
-    /** The entries that another load balancer cannot learn from the sources that are present. */
+    /**
+     * Returns the entries to send to other load balancers. An entry is left out if they can derive it themselves from
+     * the current application definitions.
+     */
     List<ClosedPath> toShare() {
         Set<Offered> present = allOffered();
         return all().stream()
@@ -545,7 +592,7 @@ final class ClosedPaths {
         update(key, places -> places.add(place), now);
     }
 
-    /** @param change modifies the places of the entry, and returns whether the entry has to be written */
+    /** @param change modifies the routes recorded in the entry, and returns whether the entry has to be written */
     private void update(Key key, Predicate<Set<Place>> change, Instant now) {
         Set<Place> places = new HashSet<>(places(key));
         if (change.test(places)) {
@@ -631,7 +678,10 @@ final class ClosedPaths {
         }
     }
 
-    /** Replaces an unknown domain with the sites of the owner. */
+    /**
+     * Returns the routes to close. A domain that could not be parsed is replaced with all sites that belong to the
+     * application's owner.
+     */
     private List<Place> resolve(Place place, Claims rights) {
         if (!place.hasUnknownDomain()) {
             return place.canFallThrough() ? List.of(place) : List.of();
@@ -642,7 +692,10 @@ final class ClosedPaths {
                 .toList();
     }
 
-    /** The hosts at which a place with an unknown domain is closed: the default host, and those where its owner serves one of its paths. */
+    /**
+     * Returns the hosts to use for a definition whose domain could not be parsed. The definition's paths are closed on
+     * these hosts: the catch-all host, and every host on which the same owner serves one of the paths.
+     */
     private List<String> sites(Claims rights, Place place) {
         Predicate<RouteClaim> getsPath = claim -> claim.kind() == Route.Kind.HTTP
                 && !claim.claimant().rank().closed()
@@ -659,7 +712,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns warnings about closed applications, and about applications that could not be recorded because of a limit.
+     * Returns warnings about applications whose routes are blocked, and about applications whose routes cannot be
+     * safeguarded because a storage limit was reached.
      */
     List<Finding> findings(AssignedRoutes routes, Map<String, RegisteredApplication> applications, Moment now) {
         Set<Offered> present = allOffered();
@@ -693,9 +747,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the warning about a closed application.
-     * If a domain could not be read, the closed sites are listed, because the user has no other way to find
-     * them.
+     * Returns the warning for an application whose routes are blocked. An unparseable domain blocks its paths on all of
+     * the owner's sites, so in that case the warning lists the affected sites.
      */
     private Problem explain(ClosedPath entry, Route first, List<Route> closed) {
         boolean stillDefined = hasUnreadableDefinition(entry);
@@ -720,14 +773,20 @@ final class ClosedPaths {
                 entry.name(), OfferValidator.listed(sites, MAX_REPORTED)));
     }
 
-    /** Returns when an application will have been without a backend for longer than a restart takes. */
+    /**
+     * Returns when to start warning that an application has lost its backend. The warning is delayed so that an
+     * ordinary backend restart does not trigger it.
+     */
     private static Optional<Uptime> reportedAt(@Nullable RegisteredApplication application) {
         return application == null || !application.isOnlyRemembered()
                 ? Optional.empty()
                 : application.rememberedUntil(REPORT_AFTER);
     }
 
-    /** When {@link #findings} has to be called again, because an application will then have been away for long enough to be reported. */
+    /**
+     * Returns when {@link #findings} must be called again. By that time, an application will have been without a
+     * backend for long enough to be reported.
+     */
     Optional<Uptime> nextReport(Collection<RegisteredApplication> leftovers, Moment now) {
         return leftovers.stream()
                 .filter(application -> entries.containsKey(application.name()))

@@ -16,12 +16,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to connect to the endpoints of an application. The terms of one offer hold for all endpoints of the application.
+ * The settings for connecting to an application's endpoints. If several backends announce the application, the settings
+ * of one backend apply to all endpoints.
  *
- * @param authorities trusted certificate authorities; empty for those of Java
- * @param serverName name that the endpoint's certificate must have; empty for the first exact domain
+ * @param authorities the trusted CAs, or empty to use the JDK's trust store
+ * @param serverName the name that the endpoint's certificate must match, or empty to use the first exact domain
  * @param insecure whether any certificate is accepted
- * @param hsts header that tells browsers to use https; empty for none
+ * @param hsts the HSTS header to send, if any
  */
 record ConnectionTerms(
         List<X509Certificate> authorities,
@@ -37,10 +38,10 @@ record ConnectionTerms(
     }
 
     /**
-     * Reads the options of an announced application.
+     * Parses the options of an announced application.
      *
-     * @throws PemException if the authorities cannot be read; the endpoint must not be used then, since any certificate
-     *     would be trusted
+     * @throws PemException if the CA certificates cannot be parsed. The endpoint must not be used in that case, because
+     *     its certificate could not be verified against them
      */
     static ConnectionTerms of(ApplicationOptions options) throws PemException {
         if (options.equals(ApplicationOptions.NONE)) {
@@ -66,7 +67,7 @@ record ConnectionTerms(
                 : version == ApplicationOptions.ProxyProtocol.V1 ? ProxyProtocol.V1 : ProxyProtocol.V2;
     }
 
-    /** Without {@code includeSubDomains} in the HSTS header. */
+    /** Returns a copy whose HSTS header omits {@code includeSubDomains}. */
     ConnectionTerms withoutSubdomains() {
         return new ConnectionTerms(
                 authorities,
@@ -76,7 +77,7 @@ record ConnectionTerms(
                 hsts.map(header -> new HstsSpec(header.maxAge(), false)));
     }
 
-    /** @param domain server name if the application sets none; empty for the endpoint's address */
+    /** @param domain the default server name, or empty to use the endpoint's address */
     ConnectionSpec toSpec(ApplicationProtocol protocol, Optional<String> domain) {
         EndpointTlsSpec tls = protocol == ApplicationProtocol.HTTPS
                 ? new EndpointTlsSpec(authorities, serverName.or(() -> domain), insecure)

@@ -9,36 +9,43 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The filters that were last in force for an application in containers, and the age of the newest container that had them.
+ * Records a containerized application's latest filters, and the creation time of the newest container that had them.
+ * Immutable.
  *
- * <p>The labels of a container cannot change, so its definition is as old as the container, however often it is stopped and started. A
- * container that was created earlier and has other filters is therefore never a new definition, even if the load balancer has not seen it
- * before. This also holds for a container on another machine, which could otherwise serve without protection as soon as the protected
- * machine fails.
+ * <p>This keeps an old, unprotected container, possibly on another machine, from taking over when the protected one
+ * fails. Container labels never change, so an older container with different filters has an outdated definition and is
+ * excluded.
  *
- * <p>The clocks of two machines may differ, so creation times are first compared by the clock of the load balancer. A container that is
- * clearly the earlier one by that clock stays out. One that is clearly the later one is accepted if it was new when it was announced. In all
- * other cases the clocks of the machines decide. Immutable.
+ * <p>Machine clocks may differ, so creation times are first compared on the load balancer's clock:
  *
- * @param createdMillis when that container was created, in ms since 1970 by the clock of its machine
- * @param observedMillis the same by the clock of a load balancer; 0 if it is not known
- * @param filters the {@link Offer.Container#filtersHash} of each spelling of those filters that has been seen
- * @param decidedAt the {@link io.scrimplb.app.routing.rollout.RolloutState#decidedAt} when it was recorded. A person's later decision for the
- *     version of an older container lets that container in
+ * <ul>
+ * <li>A clearly older container is excluded.
+ * <li>A clearly newer container is accepted if it had just been created when it was announced.
+ * <li>Otherwise, the times reported by the machines themselves are compared.
+ * </ul>
+ *
+ * @param createdMillis the newest container's creation time on its machine's clock, in milliseconds since the epoch
+ * @param observedMillis the creation time on a load balancer's clock, or 0 if unknown
+ * @param filters the {@link Offer.Container#filtersHash} of each known variant of the filters
+ * @param decidedAt the value of {@link io.scrimplb.app.routing.rollout.RolloutState#decidedAt} when this record was
+ *     made. An older container is admitted if an operator later selects its version
  */
 public record ContainerProtection(
         long createdMillis, @JsonInclude(NON_DEFAULT) long observedMillis, List<String> filters, long decidedAt) {
-    /** An observed time is too late by as long as the announcement was on its way, so smaller differences prove nothing. */
+    /** Tolerance for comparing observed times, which include the transmission delay of the announcement. */
     private static final long MAX_DELAY_MILLIS = 10_000;
 
-    /** Filters count as the same if they differ only in logging, for example. Further spellings are treated as other filters. */
+    /**
+     * Maximum number of recorded variants of equivalent filters, such as filters that differ only in logging. Further
+     * variants are treated as different filters.
+     */
     private static final int MAX_SPELLINGS = 4;
 
     public ContainerProtection {
         filters = filters.stream().distinct().limit(MAX_SPELLINGS).sorted().toList();
     }
 
-    /** @param containers those with the filters in force; not empty */
+    /** @param containers the containers that have the current filters; must not be empty */
     static ContainerProtection of(List<Offer.Container> containers, long decidedAt) {
         return new ContainerProtection(
                 containers.stream()
@@ -53,7 +60,10 @@ public record ContainerProtection(
                 decidedAt);
     }
 
-    /** Returns this record updated with what is in force now. The age stays when the newest container goes. */
+    /**
+     * Merges the current state, {@code present}, into this record and returns the result. The recorded creation time
+     * never decreases, even if the newest container has been removed.
+     */
     ContainerProtection followedBy(ContainerProtection present) {
         boolean sameFilters = !Collections.disjoint(filters, present.filters);
         return new ContainerProtection(
@@ -66,7 +76,11 @@ public record ContainerProtection(
                 sameFilters && present.createdMillis <= createdMillis ? decidedAt : present.decidedAt);
     }
 
-    /** Chooses between the records of two load balancers. The decision comes first, because a roll-back leads to an older container. */
+    /**
+     * Returns the more recent of two records. They are compared by the time of the operator's last rollout decision,
+     * and only then by container creation time. Creation time alone would be wrong after a rollback to an older
+     * container.
+     */
     static ContainerProtection later(ContainerProtection one, ContainerProtection other) {
         Comparator<ContainerProtection> order = Comparator.comparingLong(ContainerProtection::decidedAt)
                 .thenComparingLong(ContainerProtection::createdMillis)
@@ -79,8 +93,8 @@ public record ContainerProtection(
     }
 
     /**
-     * Whether a load balancer has recorded the creation time by its own clock. If not, even a container that is created now may seem older,
-     * because the clock of its machine may be behind.
+     * Returns whether the container's creation time is known on a load balancer's clock. If not, ages must be compared
+     * using the clocks of the containers' machines, which may disagree.
      */
     boolean hasObservedTime() {
         return observedMillis != 0;

@@ -26,13 +26,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the address of an announced application, and refuses addresses to which a member must not send this load balancer's
- * clients (CWE-918, server-side request forgery). Decides by what the load balancer sees itself: where the member connects
- * from, and the addresses of this host and of other load balancers. What the member says of itself does not count. Accepts no
- * host names, because the control thread must not wait for a name server. Immutable.
+ * Determines the address of an announced application, and rejects addresses to which a member must not direct traffic
+ * (CWE-918, server-side request forgery). Decisions rely on the member's source address and on the addresses of this
+ * host and the other load balancers, never on the member's own statements. Host names are rejected because the control
+ * thread must not block on DNS. Immutable.
  *
  * @param local the addresses of this host
- * @param ownPorts the ports of this load balancer's directories and sockets, which tokens and containers may not announce
+ * @param ownPorts the ports of this load balancer's directories and sockets, which token holders and containers may not
+ *     announce
  */
 record EndpointAddressRules(
         Set<InetAddress> local,
@@ -41,8 +42,8 @@ record EndpointAddressRules(
         Set<Integer> ownPorts) {
 
     /**
-     * Services that give credentials to machines in a cloud, at addresses that are not link-local: AWS over IPv6, Google Cloud
-     * over IPv6, Azure, Alibaba Cloud, Oracle Cloud.
+     * Cloud metadata services that are not at a link-local address: AWS (IPv6), Google Cloud (IPv6), Azure, Alibaba
+     * Cloud and Oracle Cloud. These services hand out credentials.
      */
     private static final Set<InetAddress> METADATA = Set.of(
             literal("fd00:ec2::254"),
@@ -51,19 +52,19 @@ record EndpointAddressRules(
             literal("100.100.100.200"),
             literal("192.0.0.192"));
 
-    /** A prefix of 96 bits before an IPv4 address (RFC 6052). */
+    /** The 96-bit prefix of IPv6 addresses that embed an IPv4 address (RFC 6052). */
     private static final byte[] NAT64 = literal("64:ff9b::").getAddress();
 
     private static final int IPV4_AT_END = 12;
     private static final int IPV4_BYTES = 4;
 
     /**
-     * Reads the addresses of the network interfaces. Empty if that fails, for example because the process has no file
-     * descriptor left. Takes about 100 µs, more with many interfaces.
+     * Returns the addresses of the network interfaces, or an empty set on failure, for example if the process is out of
+     * file descriptors. Takes about 100 µs, or longer with many interfaces.
      */
     static Set<InetAddress> readInterfaces() {
         try {
-            // Without the zone of their interface, since an address with a zone does not equal the same one without.
+            // Strip the zone IDs so that addresses can be compared.
             return NetworkInterface.networkInterfaces()
                     .flatMap(NetworkInterface::inetAddresses)
                     .map(address -> IpLiteral.fromBytes(address.getAddress()))
@@ -114,7 +115,7 @@ record EndpointAddressRules(
         }
     }
 
-    /** Checks the address of an endpoint: its own, or else that of its backend. Both have to pass the same rules. */
+    /** Checks an endpoint's own address, or its backend's address if it has none. The same rules apply to both. */
     Verdict check(
             @Nullable InetAddress memberAddress,
             Announcement announcement,
@@ -127,7 +128,8 @@ record EndpointAddressRules(
         }
         InetAddress seen = facts.address().orElse(null);
         InetAddress host = IpLiteral.parse(endpoint.host()).orElse(null);
-        // In an announcement that asks for a tunnel, only this load balancer has written such addresses.
+        // Accept a tunnel address if the member uses a tunnel. The member cannot have forged it, because this load
+        // balancer assigns the addresses in such an announcement itself.
         if (host != null
                 && TunnelAddress.is(host)
                 && (announcement.tunnel() != TunnelMode.OFF
@@ -142,10 +144,10 @@ record EndpointAddressRules(
     }
 
     /**
-     * Checks the advertised address, or without one the member's own.
+     * Checks the advertised address, or the member's address if none is advertised.
      *
-     * @param memberAddress the member's address in the cluster, as it says
-     * @param facts what its connection proves
+     * @param memberAddress the cluster address that the member reports
+     * @param facts the facts verified from the member's connection
      */
     Verdict check(
             @Nullable InetAddress memberAddress,
@@ -182,8 +184,8 @@ record EndpointAddressRules(
                             : RegistryProblem.ADDRESS_OF_THIS_HOST.of(shown));
         }
         boolean named = !limited || facts.claims().allowsAddress(host);
-        // An operator's backend on this host reaches the same private addresses as this process, such as those of
-        // containers.
+        // Let an operator's backend on this host announce private addresses, such as those of containers. It can
+        // already reach the same networks as this process.
         boolean sameNetworks = onThisHost
                 && facts.claims().isOperator()
                 && application.host() != null
@@ -193,7 +195,8 @@ record EndpointAddressRules(
             return Verdict.refused(RegistryProblem.ADDRESS_NOT_PROVEN.of(
                     shown, seen == null ? "an address that is not known yet" : seen.getHostAddress()));
         }
-        // A member behind another load balancer's forwarded port seems to be there, but is not.
+        // Reject another load balancer's address, even if the member's connection comes from there. That load balancer
+        // may merely be forwarding the connection for a member that runs elsewhere.
         if (!named && otherLoadBalancers.contains(host)) {
             return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_BALANCER.of(shown));
         }
@@ -212,12 +215,12 @@ record EndpointAddressRules(
         return address.isLoopbackAddress() || local.contains(address);
     }
 
-    /** Whether packets to an address reach this host, maybe after a translation. */
+    /** Returns whether packets sent to an address reach this host, possibly through NAT. */
     private boolean reachesThisHost(InetAddress address) {
         return isThisHost(address) || forbidden.stream().anyMatch(one -> address.equals(one.getAddress()));
     }
 
-    /** Whether a connection to an endpoint reaches a socket that is bound on this host. */
+    /** Returns whether a connection to {@code endpoint} would reach a local socket bound to {@code bound}. */
     boolean isBoundAt(InetSocketAddress bound, InetSocketAddress endpoint) {
         InetAddress at = bound.getAddress();
         InetAddress host = endpoint.getAddress();
@@ -228,19 +231,20 @@ record EndpointAddressRules(
     }
 
     /**
-     * The address from which a member with a join token connects. If its token names its own address, that one is used: behind
-     * a NAT all connections seem to come from the translator.
+     * Returns the address to use for a member with a join token, which is normally its source address. Its
+     * self-reported address is used if the token allows it, because the source address may belong to a NAT gateway.
      */
     private static @Nullable InetAddress ofLimitedMember(
             @Nullable InetAddress own, @Nullable InetAddress seen, MemberFacts facts) {
         return seen == null || (own != null && facts.claims().allowsAddress(own)) ? own : seen;
     }
 
-    /** Why no application can have an address. */
+    /** Returns why an address is forbidden for all applications, or empty if it is not. */
     static Optional<Problem> reserved(InetAddress host) {
         String shown = host.getHostAddress();
         if (host.isLinkLocalAddress()) {
-            // 169.254/16 has the metadata services of clouds; fe80::/10 is another host on each link.
+            // Reject link-local addresses. 169.254/16 contains cloud metadata services, and an fe80::/10 address means
+            // a different host on each link.
             return Optional.of(RegistryProblem.ADDRESS_LINK_LOCAL.of(shown));
         }
         if (host.isAnyLocalAddress() || host.isMulticastAddress()) {
@@ -252,7 +256,10 @@ record EndpointAddressRules(
         return Optional.empty();
     }
 
-    /** The IPv4 address to which a gateway translates an IPv6 address (RFC 6052, RFC 4291 2.5.5.1, RFC 3056). */
+    /**
+     * Returns the IPv4 address to which a gateway would translate an IPv6 address (RFC 6052, RFC 4291 2.5.5.1, RFC
+     * 3056).
+     */
     private static Optional<InetAddress> embeddedIpv4(InetAddress host) {
         if (!(host instanceof Inet6Address) || host.isLoopbackAddress()) {
             return Optional.empty();

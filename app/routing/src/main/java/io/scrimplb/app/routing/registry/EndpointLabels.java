@@ -4,15 +4,18 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import java.net.InetSocketAddress;
 
-/** What people call endpoints. They never read the invented address of an endpoint behind a tunnel. Stateless. */
+/**
+ * Builds display names for endpoints, so that users never see the synthetic address of a tunnelled endpoint. Stateless.
+ */
 public final class EndpointLabels {
     private EndpointLabels() {}
 
     /**
-     * Such as {@code web1:3000}, {@code web1 blog-1} for a container, or {@code 10.0.0.7:80} for a static address.
+     * Returns a display name such as {@code web1:3000}, {@code web1 blog-1} for a container, or {@code 10.0.0.7:80} for
+     * a static address.
      *
-     * @param machine empty if no member offers it
-     * @param name of a container, a directory or a socket; empty if it is only a port
+     * @param machine the machine's name, or empty if no member offers the endpoint
+     * @param name the name of the container, directory or socket; empty for a plain port
      */
     public static String of(String machine, InetSocketAddress address, String name) {
         if (!name.isEmpty()) {
@@ -21,7 +24,7 @@ public final class EndpointLabels {
         return machine.isEmpty() ? ofUnknown(address) : machine + ":" + address.getPort();
     }
 
-    /** For an address that belongs to no endpoint any more. */
+    /** Returns a display name for an address that no longer belongs to an endpoint. */
     public static String ofUnknown(InetSocketAddress address) {
         return TunnelAddress.is(address.getAddress()) ? "tunnel:" + address.getPort() : AddressText.of(address);
     }

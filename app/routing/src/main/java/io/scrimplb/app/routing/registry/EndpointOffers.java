@@ -18,15 +18,18 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Makes one offer of the endpoints and versions that a member announces of an application, and refuses loops in a tree.
+ * Combines all endpoints and versions that a member announces for an application into one offer, and rejects loops in a
+ * tree of load balancers.
  *
- * <p>Loops are found as in BGP (RFC 4271, 9.1.2), by the path that an announcement came. Each load balancer passes on only its
- * longest path, with itself at the end. That is enough: around a loop the path would grow at every step, so one of the load
- * balancers finds itself in it.
+ * <p>Loop detection works as in BGP (RFC 4271, 9.1.2). An announcement lists the load balancers that it has passed
+ * through, and a load balancer that finds itself in the list rejects it.
+ *
+ * <p>A load balancer that receives several lists forwards only the longest. That is enough, because a list that goes
+ * around a loop keeps growing.
  */
 final class EndpointOffers {
 
-    /** The names that the load balancers of this cluster have in the path of an announcement. */
+    /** The names of this cluster's load balancers, as they appear in the path that an announcement has travelled. */
     private final Set<String> ownCluster = new HashSet<>();
 
     EndpointOffers(Sources sources) {
@@ -38,8 +41,9 @@ final class EndpointOffers {
     }
 
     /**
-     * @param entries what the member announces with the same name; not empty. The protocol and the listen port of the first one count
-     * @param check makes the offer for one of them
+     * @param entries the member's announced entries that share a name; must not be empty. The first entry determines
+     *     the protocol and listen port
+     * @param check creates the offer for a single entry
      */
     Offer join(List<Application> entries, Function<Application, Offer> check) {
         Offer first = check.apply(entries.get(0));
@@ -89,9 +93,10 @@ final class EndpointOffers {
     }
 
     /**
-     * Converts the offers of single endpoints to entries of one joint offer. An entry whose routes differ from the
-     * joint routes keeps its own definition hash, so that it is still recognised as a {@linkplain Rivals rival} after
-     * the other entries have gone.
+     * Converts each endpoint's offer to an entry of the combined offer.
+     *
+     * <p>Each entry keeps the hash of the endpoint's own definition. An excluded endpoint (a {@linkplain Rivals rival})
+     * is recognized by that hash, so the hash must not change when other endpoints come and go.
      */
     private static List<Offer.Entry> asEntries(Map<InetSocketAddress, Offer> accepted, RouteSet joined) {
         List<Offer.Entry> all = new ArrayList<>();

@@ -11,15 +11,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An endpoint as the status shows it.
+ * The status of an endpoint. The registry does not know {@code inFlight} and {@code facts}, which are filled in later.
  *
- * @param member handle of the member that offers it, or {@code static}
- * @param version version of the application there, null if not given
- * @param inFlight requests and connections that it has now; not known to the registry
- * @param facts what speaks against it, and since when; not known to the registry
- * @param name what its member calls it, such as the name of a container; empty if it is only a port
- * @param origin where it runs, for people
- * @param socketAddress what {@code address} stands for; null if there is nothing to connect to
+ * @param member the handle of the member that offers the endpoint, or {@code static}
+ * @param version the application version that it runs; null if none was announced
+ * @param inFlight the number of active requests and connections
+ * @param facts its adverse states, such as unhealthy or draining, and when each began
+ * @param name its name, such as a container name; empty for a plain port
+ * @param origin a human-readable description of where it runs
+ * @param socketAddress {@code address} as a socket address; null if there is nothing to connect to
  */
 public record EndpointStatus(
         String member,
@@ -33,9 +33,9 @@ public record EndpointStatus(
         Origin origin,
         @Nullable InetSocketAddress socketAddress) {
     /**
-     * @param machine name of the member's machine; empty for a static address and a lease
-     * @param target the directory or socket that the member serves at this port; empty if it is none
-     * @param definedIn the file or container that defines it, as its member reports; empty if unknown
+     * @param machine the name of the member's machine; empty for a static address or a lease
+     * @param target the directory or socket that the member serves at this port, or empty
+     * @param definedIn the file or container that defines the endpoint, as reported by the member; empty if unknown
      */
     public record Origin(String machine, String target, String definedIn) {
         public static final Origin NONE = new Origin("", "", "");
@@ -45,7 +45,6 @@ public record EndpointStatus(
         }
     }
 
-    /** Without an origin. */
     public EndpointStatus(
             String member,
             String address,
@@ -58,10 +57,9 @@ public record EndpointStatus(
         this(member, address, weight, version, suspected, inFlight, facts, name, Origin.NONE, null);
     }
 
-    /** In place of the address of an application that has none, because a filter answers all requests. */
+    /** The placeholder address of an application that needs no endpoint because a filter responds to all requests. */
     public static final String RESPONDS = "respond";
 
-    /** Without a name. */
     public EndpointStatus(
             String member,
             String address,
@@ -73,28 +71,31 @@ public record EndpointStatus(
         this(member, address, weight, version, suspected, inFlight, facts, "");
     }
 
-    /** Without what the proxy knows. */
+    /** Creates a status without the in-flight count and conditions that the proxy supplies. */
     public EndpointStatus(String member, String address, int weight, @Nullable String version, boolean suspected) {
         this(member, address, weight, version, suspected, 0, Map.of());
     }
 
-    /** Whether its member has stopped it on purpose, and it serves as soon as it is needed or has restarted. */
+    /**
+     * Returns whether the member has stopped the endpoint deliberately, and it will serve again on demand or after
+     * restarting.
+     */
     public boolean isHeld() {
         return (facts.containsKey(EndpointFact.HELD) || facts.containsKey(EndpointFact.SLEEPING))
                 && !facts.containsKey(EndpointFact.UNHEALTHY);
     }
 
-    /** Whether clients get its answers, at once or after a wait. */
+    /** Returns whether the endpoint serves clients, either immediately or after a wait. */
     public boolean serves() {
         return facts.isEmpty() || (isHeld() && facts.size() == 1);
     }
 
-    /** Name of the machine that offers it; empty for a static address and a lease. */
+    /** Returns the name of the endpoint's machine, or an empty string for a static address or a lease. */
     public String machine() {
         return origin.machine();
     }
 
-    /** What people read in place of its address; see {@link EndpointLabels#of}. */
+    /** Returns the endpoint's display name; see {@link EndpointLabels#of}. */
     public String label() {
         String machine = ClusterIdentity.displayName(machine());
         String shown = origin.target().isEmpty() ? name : origin.target();
@@ -109,7 +110,7 @@ public record EndpointStatus(
         return socketAddress != null && TunnelAddress.is(socketAddress.getAddress());
     }
 
-    /** The same with the directory or socket that is served at its port. */
+    /** Returns a copy that names the directory or socket served at the endpoint's port. */
     public EndpointStatus serving(String target) {
         return new EndpointStatus(
                 member,
@@ -124,7 +125,7 @@ public record EndpointStatus(
                 socketAddress);
     }
 
-    /** The same for an endpoint at which nothing listens, although the proxy has not noticed it. */
+    /** Returns a copy marked as unhealthy, for a closed port that the proxy has not detected yet. */
     public EndpointStatus silentSince(Instant since) {
         Map<EndpointFact, Instant> more = new EnumMap<>(EndpointFact.class);
         more.put(EndpointFact.UNHEALTHY, since);

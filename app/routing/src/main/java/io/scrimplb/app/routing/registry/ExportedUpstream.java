@@ -11,14 +11,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An upstream of this load balancer, with what its parents in a tree have to know about it.
+ * An upstream of this load balancer, with the details needed to announce it to parent load balancers.
  *
- * @param port where its clients reach it here
- * @param askedPort the port that it asked for; null if it takes the default of each load balancer
- * @param routes path prefixes by host, as far as it has got them at that port. Empty for TCP and UDP
- * @param onOtherPorts whether some members ask for another port
- * @param tenant what the token of a tenant that serves it allows; null if only the operator's machines do
- * @param versions those that serve here first. Without versions that were rolled back here
+ * @param port the listen port on this load balancer
+ * @param askedPort the requested listen port, or null to use each load balancer's default
+ * @param routes the upstream's path prefixes on {@code port}, keyed by host; empty for TCP and UDP
+ * @param onOtherPorts whether some members request a different port
+ * @param tenant the token rights of a tenant that serves the upstream, or null if only the operator's machines serve it
+ * @param versions the upstream's versions, with the serving versions first. Versions that were rolled back on this load
+ *     balancer are omitted
  */
 public record ExportedUpstream(
         UpstreamSpec upstream,
@@ -35,10 +36,10 @@ public record ExportedUpstream(
     }
 
     /**
-     * @param text empty for endpoints without a version
-     * @param compatibleWith the ranges that all its endpoints name
-     * @param settings for the parents, a JSON object; null for none
-     * @param endpoints empty if the load balancer answers itself
+     * @param text the version string; empty for endpoints without a version
+     * @param compatibleWith the version ranges that all endpoints of this version are compatible with
+     * @param settings a JSON object with the settings to send to the parents, or null
+     * @param endpoints empty if the load balancer generates the responses itself
      */
     public record Version(
             String text,
@@ -47,9 +48,9 @@ public record ExportedUpstream(
             List<Endpoint> endpoints) {}
 
     /**
-     * @param member its name in the spec
-     * @param weight of a child, the sum of those behind it
-     * @param branch what is behind it if it is a child; else null
+     * @param member the member's name in the spec
+     * @param weight the endpoint's weight; for a child load balancer, the total weight of its endpoints
+     * @param branch describes the subtree of a child load balancer; null for other endpoints
      */
     public record Endpoint(
             String member,

@@ -24,7 +24,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Finds out what a spec really serves of each application, after all refusals and conflicts. */
+/** Determines which parts of each application a spec actually serves, after rejections and conflict resolution. */
 final class ExportedUpstreams {
 
     private final ApplicationDefaults defaults;
@@ -48,8 +48,10 @@ final class ExportedUpstreams {
     }
 
     /**
-     * Those with endpoints and routes. The operator's come first, then the tenants take turns. So if the parents have no room for
-     * all, the tenant with the most applications loses some.
+     * Returns the upstreams to announce to parent load balancers, namely those with endpoints and routes.
+     *
+     * <p>The list may be truncated if the parents cannot accept it all. The operator's upstreams therefore come first,
+     * followed by one from each tenant in turn, so that truncation hits the largest tenant first.
      */
     static List<ExportedUpstream> of(
             ProxySpec spec,
@@ -132,7 +134,10 @@ final class ExportedUpstreams {
                 .toList();
     }
 
-    /** A version brings its own settings, unless the members of another one are trusted more. */
+    /**
+     * Describes one version of an application for the parent load balancers. Settings are taken only from the {@code
+     * trusted} offers: from one with the same version if possible, and otherwise from the one with the highest version.
+     */
     private ExportedUpstream.Version version(String name, List<Offer> offers, List<Offer> trusted) {
         ApplicationVersion version = offers.get(0).terms().version();
         Offer deciding = trusted.stream()

@@ -15,8 +15,9 @@ record FilePriority(Map<String, Claims> files, Map<String, Claims> containers) {
     }
 
     /**
-     * Returns whether a port or a host has to change its protocol, because {@code waiting} is a file and only containers of
-     * the same owner are in its way.
+     * Returns whether a port or host must switch to the protocol that {@code waiting} needs. It must if {@code waiting}
+     * is defined in a file and conflicts only with containers of the same owner, because files take priority over
+     * containers.
      *
      * @param served the claimants that need the current protocol
      */

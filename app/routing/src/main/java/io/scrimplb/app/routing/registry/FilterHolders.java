@@ -8,38 +8,52 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which filters an application uses when its offers have different filters.
+ * Decides which filters an application uses when its sources, such as backends, announce different filters. Filters run
+ * before an endpoint is chosen, so only one set can be active. Endpoints that announced another set get no requests.
  *
- * <p>A request passes the filters before an endpoint is chosen, so an endpoint may get requests only while its own
- * filters are in force. The sources that offer the filters in force are called <em>holders</em>. Any holder can replace
- * the filters, and the other holders are then left out until they make the same change. A new source with different
- * filters, called a <em>stranger</em>, is left out for as long as a holder can serve.
+ * <p>A <em>holder</em> is a source that announced the active filters. Any holder can change them. The other holders
+ * then get no requests until they make the same change.
+ *
+ * <p>A <em>stranger</em> is a new source with different filters. It gets no requests as long as any holder can serve.
  *
  * @param offers the first offer of each holder; they all have the same filters
  */
 record FilterHolders(List<Offer> offers) {
     static final FilterHolders NONE = new FilterHolders(List.of());
 
-    /** Whether an offer, or one of its entries, may take part in an application that has the filters of {@code decisive}. */
+    /**
+     * Returns whether an offer's filters allow it to serve the application. If the offer has several endpoints, one
+     * acceptable endpoint is enough.
+     *
+     * @param decisive the offer that supplies the application's filters
+     */
     static boolean admits(Offer decisive, Offer offer) {
         if (!offer.entries().isEmpty()) {
             return offer.byEndpoint().stream().anyMatch(entry -> admits(decisive, entry));
         }
         if (offer.isChild()) {
-            // A child applies its own filters. Only a rewrite could reach a path that it has not announced.
+            // For a child load balancer, compare only the rewrite filters, because it applies its own filters anyway. A
+            // rewrite that the child does not share could send it a path that it never announced.
             return decisive.filters().stream()
                     .filter(filter -> filter.unconditional() instanceof RewriteSpec)
                     .allMatch(offer.filters()::contains);
         }
-        // An offer whose filters cannot be read has no endpoints, and its routes have to stay closed.
+        // Always admit an offer whose filters are unreadable. Such an offer has no endpoints, so admitting it only
+        // reserves its routes. This keeps requests for those routes from reaching other applications.
         return offer.terms().settings().isEmpty() || offer.hasFiltersOf(decisive);
     }
 
     /**
-     * Returns the offer whose filters apply, or empty if there are no candidates. A holder that has changed its filters
-     * comes first, then an offer with the current filters, and then any offer.
+     * Chooses the offer that supplies the application's filters. Returns empty if there are no candidates. The order of
+     * preference is:
      *
-     * @param candidates one offer per endpoint. The offers of one source must be adjacent
+     * <ol>
+     * <li>an offer with new filters, from a source that supplied the current filters
+     * <li>an offer with the current filters
+     * <li>any other offer
+     * </ol>
+     *
+     * @param candidates one offer per endpoint. Offers from the same source must be adjacent
      */
     Optional<Offer> choose(List<Offer> candidates) {
         return candidates.stream()
@@ -49,17 +63,22 @@ record FilterHolders(List<Offer> offers) {
                 .or(() -> candidates.stream().findFirst());
     }
 
-    /** Whether an offer has other filters than the holders, and no right to replace theirs. */
+    /**
+     * Returns whether an offer has different filters from the active ones and comes from a source that may not change
+     * them. Only the sources that announced the active filters may change them.
+     */
     boolean isStranger(Offer offer) {
         return !offers.isEmpty() && !offer.isChild() && !admits(offers.get(0), offer) && !isOfHolder(offer);
     }
 
     /**
-     * Returns the holders after the offers have changed.
+     * Recomputes the holders, which are the sources that announced the application's active filters.
+     *
+     * <p>An unavailable source remains a holder if it may come back. A new source with different filters can then serve
+     * only until that holder returns.
      *
      * @param candidates as for {@link #choose}
-     * @param mayReturn tests whether a source that cannot serve now may come back. Such a source remains a holder, so a
-     *     stranger replaces it only until it returns
+     * @param mayReturn tests whether an unavailable source may come back
      */
     FilterHolders next(List<Offer> candidates, Predicate<String> mayReturn) {
         Offer chosen = choose(candidates).orElse(null);
@@ -88,14 +107,20 @@ record FilterHolders(List<Offer> offers) {
         return !offers.isEmpty() && offer.hasFiltersOf(offers.get(0));
     }
 
-    /** A backend is a new source after a restart, so it is also recognised by its endpoints. */
+    /**
+     * Returns whether an offer comes from a source that provided the application's current filters. A restarted backend
+     * has a new source name, so a matching endpoint address counts too.
+     */
     private boolean isOfHolder(Offer offer) {
         return offers.stream()
                 .anyMatch(holder -> holder.source().equals(offer.source())
                         || !Collections.disjoint(holder.endpoints(), offer.endpoints()));
     }
 
-    /** A backend announces its newest container first, so only its first offer may replace the filters. */
+    /**
+     * Returns whether an offer is the first one from its backend. A backend announces its newest container first, and
+     * only that container may change the application's filters.
+     */
     private static boolean isFirstOfItsSource(Offer offer, List<Offer> candidates) {
         return candidates.stream()
                 .takeWhile(other -> !other.equals(offer))

@@ -53,7 +53,7 @@ public record LeaseStatus(
         problems = List.copyOf(problems);
     }
 
-    /** The routes that lead to it and that it asked for, such as {@code :443 shop.example.com/cart}. */
+    /** Returns the application's routes on the hosts of this lease, such as {@code :443 shop.example.com/cart}. */
     public List<Route> routes() {
         return allRoutes.stream().filter(route -> hosts.contains(route.host())).toList();
     }

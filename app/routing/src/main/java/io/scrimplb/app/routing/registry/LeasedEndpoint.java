@@ -11,24 +11,27 @@ import java.nio.charset.StandardCharsets;
 import java.util.TreeSet;
 
 /**
- * One endpoint of an application that was announced through the admin API, without a backend process. Its rights are
- * those of the token that announced it, like those of a member with a join token.
+ * An endpoint that was announced through the admin API, without a backend process. It has the rights of the announcing
+ * token, just as a member has the rights of its join token.
  *
- * @param id the same on all load balancers; see {@link #id}
- * @param address address of its server, as this load balancer reaches it
- * @param facts what the token allows, and where the announcement came from
+ * @param id the cluster-wide ID; see {@link #id}
+ * @param address the server's address as seen from this load balancer
+ * @param facts the token's rights and the announcement's source address
  */
 public record LeasedEndpoint(String id, InetAddress address, Application application, MemberFacts facts) {
-    /** Is in no handle of a member. */
+    /** Distinguishes lease IDs from member handles, which never contain this character. */
     private static final char MARK = '@';
     /** Precedes the digest of the token's rights in an ID. This character cannot occur in a name or an address. */
     private static final char TOKEN = '~';
-    /** Hexadecimal digits of that digest. With 96 bits, nobody can find domains that give the id of another tenant. */
+    /**
+     * Length of the rights digest in hex digits. With 96 bits, it is infeasible to find domains that produce another
+     * tenant's ID.
+     */
     private static final int OWNER_DIGITS = 24;
 
     /**
-     * Names an endpoint of an application and who announced it, such as {@code blog@10.0.0.7:8081}. Announcements with tokens
-     * that allow different things have different ids, so that none can replace another one's.
+     * Returns the ID of a leased endpoint, such as {@code blog@10.0.0.7:8081}. Tokens with different rights produce
+     * different IDs, so a tenant cannot replace another tenant's announcement.
      */
     public static String id(String application, InetAddress address, int port, Claims claims) {
         String endpoint = application + MARK + AddressText.of(new InetSocketAddress(address, port));

@@ -5,7 +5,10 @@ import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
 
-/** A port for clients. A TCP port and a UDP port with the same number are two ports. TCP sorts first. */
+/**
+ * A port on which clients are accepted. TCP and UDP ports with the same number are distinct, and the TCP port sorts
+ * first.
+ */
 public record ListenPort(int number, boolean udp) implements Comparable<ListenPort> {
     private static final String UDP = "/udp";
 
@@ -34,7 +37,7 @@ public record ListenPort(int number, boolean udp) implements Comparable<ListenPo
         return number != other.number ? Integer.compare(number, other.number) : Boolean.compare(udp, other.udp);
     }
 
-    /** The name of its listener, such as {@code 443} or {@code 51820/udp}. */
+    /** Returns the listener name, such as {@code 443} or {@code 51820/udp}. */
     @Override
     public String toString() {
         return udp ? number + UDP : Integer.toString(number);

@@ -4,13 +4,13 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * Which listeners speak TLS to clients.
+ * Determines which listeners use TLS.
  *
- * @param on whether the operator configured certificates, or a way to get them
- * @param plainPorts listen ports that stay in clear text
- * @param redirectPort port that redirects clients to https while {@code on}; empty for none
- * @param httpsPort target of the redirect; also the port of applications that asked for the redirect port, and the
- *     default port of applications that speak TLS themselves
+ * @param on whether the operator has configured certificates or a way to obtain them
+ * @param plainPorts listen ports that never use TLS
+ * @param redirectPort the port that redirects to HTTPS if {@code on} is true, or empty
+ * @param httpsPort the target of the redirect. It also serves applications that requested the redirect port, and is the
+ *     default port for TLS passthrough
  * @param http2 whether clients may use HTTP/2
  * @param http3 whether clients may use HTTP/3
  */
@@ -19,7 +19,7 @@ public record ListenerTlsPolicy(
     /** Default port of https URLs (RFC 9110, 4.2.2). */
     public static final int HTTPS_PORT = 443;
 
-    /** Without certificates: clear text on every port but 443. */
+    /** The policy when no certificates are configured. Every port except 443 is unencrypted. */
     public static final ListenerTlsPolicy OFF =
             new ListenerTlsPolicy(false, Set.of(), OptionalInt.empty(), HTTPS_PORT, true, false);
 
@@ -27,7 +27,10 @@ public record ListenerTlsPolicy(
         plainPorts = Set.copyOf(plainPorts);
     }
 
-    /** Whether a port redirects to https, except for applications that are served there. False if the https port is in clear text. */
+    /**
+     * Returns whether a port redirects to HTTPS. Applications served on the port itself are exempt from the redirect.
+     * Always false if the HTTPS port is unencrypted.
+     */
     boolean redirects(int port) {
         return on
                 && port != httpsPort
@@ -36,12 +39,12 @@ public record ListenerTlsPolicy(
                 && !plainPorts.contains(httpsPort);
     }
 
-    /** Whether an application that asks for a port gets the https port instead. */
+    /** Returns whether an application that requests this port is served on the HTTPS port instead. */
     boolean movesToHttps(int port) {
         return redirects(port) && !plainPorts.contains(port);
     }
 
-    /** Whether an HTTP listener on a port decrypts TLS. */
+    /** Returns whether an HTTP listener on this port terminates TLS. */
     boolean terminates(int port) {
         return (on || port == HTTPS_PORT) && !plainPorts.contains(port) && !redirects(port);
     }

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Derives the upstream that a load balancer will build for an application of this backend, so that the backend can check it in the same way. */
+/**
+ * Builds, on a backend, the same upstream spec that a load balancer would build for one of its applications. This lets
+ * the backend run the same health checks locally.
+ */
 public final class LocalUpstream {
     private static final int HTTPS_PORT = 443;
 
@@ -33,21 +36,22 @@ public final class LocalUpstream {
     }
 
     /**
-     * The upstream of an application, named by its identity, with one endpoint and the application's own settings. Does not contain the defaults of the load
-     * balancers, which a backend does not know.
+     * Builds an upstream with a single endpoint and the application's own settings, named after the application's
+     * identity. The load balancers' default settings are not applied, because a backend does not know them.
      *
-     * @return empty if the application's certificate authorities cannot be read
+     * @return the upstream, or empty if the application's CA certificates cannot be parsed
      */
     public static Optional<UpstreamSpec> of(Application application, InetSocketAddress address) {
         String own = application.options().settings();
-        // The load balancers report invalid settings.
+        // Ignore errors in the settings here, because the load balancers report them.
         ApplicationSettings settings = own == null
                 ? ApplicationDefaults.BUILT_IN.settings()
                 : ApplicationDefaults.BUILT_IN.with(own, fault -> {}).orElse(ApplicationDefaults.BUILT_IN.settings());
         Optional<String> domain = application.domains().stream()
                 .filter(host -> !host.startsWith("*"))
                 .findFirst();
-        // Only the load balancers know where they use TLS. Checks that never pass here have no effect.
+        // Guess the public port and scheme, which only the load balancers know. A wrong guess is harmless: it may make
+        // the local health check fail, but that check is ignored until it has passed once.
         int port = Objects.requireNonNullElse(application.listenPort(), HTTPS_PORT);
         SiteSpec site = new SiteSpec(ApplicationPlanner.checkedHost(application.domains()), port, port == HTTPS_PORT);
         try {

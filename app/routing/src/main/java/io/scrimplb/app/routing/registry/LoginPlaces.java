@@ -10,8 +10,11 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The hosts and paths at which logins answer. Whoever answers there can log in as anybody. So only applications with plain names get them,
- * also while nobody else claims them.
+ * Keeps tenants from serving the hosts and paths of authentication services, which would let them impersonate any user.
+ * This applies even while nothing serves those hosts and paths.
+ *
+ * <p>The operator can exempt a tenant's application by giving it an unqualified name, such as {@code auth} instead of
+ * {@code auth@example.com}.
  */
 final class LoginPlaces {
 
@@ -25,12 +28,15 @@ final class LoginPlaces {
         logins.forEach(login -> login.hosts().forEach(host -> byHost.put(host, login.name())));
     }
 
-    /** In order. */
+    /** Returns the login hosts in sorted order. */
     Set<String> hosts() {
         return byHost.keySet();
     }
 
-    /** Why a claim gets nothing on a host; empty if no login is the reason. */
+    /**
+     * Keeps tenants from claiming routes on a host that is used for logging in. Returns the reason if the claim is
+     * rejected, or empty otherwise.
+     */
     Optional<Obstacle> refusal(String host, RouteClaim claim) {
         String name = claim.claimant().application();
         return byHost.containsKey(host) && ApplicationNames.isQualified(name)
@@ -39,7 +45,11 @@ final class LoginPlaces {
                 : Optional.empty();
     }
 
-    /** Whether a tenant's claim lies within a path of a login's application, such as the callback of oauth2-proxy. */
+    /**
+     * Returns whether a tenant's {@code claim} would capture requests meant for an authentication service, such as the
+     * oauth2-proxy callback. It would if {@code other} belongs to that service and the tenant claims a path at or below
+     * one of its paths.
+     */
     boolean intrudes(RouteClaim claim, RouteClaim other) {
         return !logins.isEmpty()
                 && ApplicationNames.isQualified(claim.claimant().application())

@@ -3,8 +3,8 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.membership.Role;
 
 /**
- * A member joined, left, stopped answering or answers again.
+ * Reports that a member has joined, left, stopped responding or recovered.
  *
- * @param handle readable and unique name of the member, safe to print
+ * @param handle the member's unique, readable name, which is safe to print
  */
 public record MemberChange(String handle, Role role, MemberEvent event) {}

@@ -3,21 +3,21 @@ package io.scrimplb.app.routing.registry;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Changes of a member. */
+/** The kinds of change in a member's state. */
 public enum MemberEvent {
     JOIN,
     LEAVE,
-    /** The member does not answer. */
+    /** The member has stopped responding. */
     SUSPECT,
-    /** It answers again. */
+    /** The member is responding again. */
     UNSUSPECT;
 
-    /** For the log. */
+    /** Returns the name used in log messages. */
     public String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The value of the metric label {@code event}; empty if the event is not counted. */
+    /** Returns the value of the {@code event} metric label, or empty if the event is not counted. */
     public Optional<String> metricLabel() {
         return this == UNSUSPECT ? Optional.empty() : Optional.of(label());
     }

@@ -19,10 +19,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of the cluster, or a backend that has left it recently.
+ * A member of the cluster, or a backend that has recently left the cluster.
  *
- * @param member a member that was restored from disk counts as a backend until it is seen in a view
- * @param absence null while the member is in the cluster
+ * @param member the member. If it was restored from disk, it is treated as a backend until it appears in a cluster view
+ * @param absence details of the member's absence, or null while it is in the cluster
  */
 record MemberSource(
         String handle,
@@ -39,12 +39,13 @@ record MemberSource(
     private static final int ID_CHARACTERS = 8;
 
     /**
-     * The state of a backend that is away, whether it left the view, was restored from disk, or was reported by another
-     * load balancer. Its applications probably still run, so they are served until {@code until}.
+     * The state of an absent backend. The backend may have left the cluster view, or it may be known only from disk or
+     * from another load balancer. Its applications probably still run, so they are served for a while longer.
      *
+     * @param until when to stop serving the applications
      * @param leftAt when this process saw the backend leave; null if it did not
-     * @param lastSeen when another process last saw the backend; null if that is unknown or this process saw it leave
-     * @param missing whether it has been away for {@link #MISSING_AFTER} without having said goodbye
+     * @param lastSeen when another process last saw the backend; null if unknown, or if {@code leftAt} is set
+     * @param missing whether the backend left unannounced and has been away for at least {@link #MISSING_AFTER}
      */
     record Absence(
             Uptime since,
@@ -83,26 +84,29 @@ record MemberSource(
         return absence != null;
     }
 
-    /** Returns the absence of a backend that is known to be away. */
+    /** Returns the details of this backend's absence. Call this only if the backend is away. */
     Absence away() {
         return Objects.requireNonNull(absence);
     }
 
-    /** Returns when a backend that is away will be reported as missing or, after that, be forgotten. */
+    /**
+     * Returns the next deadline for an absent backend. At the first deadline, the backend is reported as missing. At
+     * the second, it is forgotten.
+     */
     Uptime deadline() {
         return away().missing() || saidGoodbye()
                 ? away().until()
                 : away().since().plus(MISSING_AFTER);
     }
 
-    /** What its certificate allows; null while that is not known. */
+    /** Returns the rights granted by the member's certificate, or null if they are not known yet. */
     @Nullable
     Claims claims() {
-        // Only members with the cluster secret can be load balancers.
+        // A load balancer always has unlimited rights, because it must hold the cluster secret.
         return !isBackend() ? Claims.UNLIMITED : facts == null ? null : facts.claims();
     }
 
-    /** Whether it is one of the operator's machines. */
+    /** Returns whether the member is one of the operator's machines. */
     boolean isTrusted() {
         Claims claims = claims();
         return claims != null && claims.isOperator();
@@ -112,39 +116,43 @@ record MemberSource(
         return member.role() == Role.BACKEND;
     }
 
-    /** Whether it has announced its applications, if it has to. */
+    /** Returns whether the member has sent its announcement or is this process. */
     boolean isSettled() {
         return self || announcement != null;
     }
 
-    /** Whether it announced that it is about to leave. */
+    /** Returns whether the member has announced that it is leaving. */
     boolean saidGoodbye() {
         return announcement != null && announcement.leaving();
     }
 
-    /** Whether it has a tunnel beside the address that is in use. */
+    /** Returns whether the member has announced a tunnel, even if it is currently reached directly. */
     boolean hasTunnel() {
         return announcement != null && announcement.tunnel() != TunnelMode.OFF;
     }
 
-    /** Its name for operators, which stays the same after a restart. Several members can have the same. */
+    /** Returns the name shown to operators. It is stable across restarts but not necessarily unique. */
     String name() {
         return clean(member.name(), 64);
     }
 
-    /** Whether it has the name, the host and the rights of another backend, like the next run of the same backend. */
+    /** Returns whether both members have the same name, host and rights, as two runs of the same backend would. */
     boolean isLike(MemberSource other) {
         return member.role() == other.member.role()
                 && facts != null
                 && other.facts != null
-                // Not the credential, which is a new one in each run of a backend with the secret.
+                // Compare the rights but not the credential itself. A backend that holds the cluster secret gets a new
+                // credential on every start.
                 && facts.claims().equals(other.facts.claims())
                 && facts.address().equals(other.facts.address())
                 && facts.address().isPresent()
                 && member.name().equals(other.member.name());
     }
 
-    /** Whether it offers nothing, or an application on the same port as another backend. */
+    /**
+     * Returns whether this member could be {@code other} after a restart, judging by its applications. It must either
+     * have no applications or share an application port with {@code other}.
+     */
     boolean mayReplace(MemberSource other) {
         Set<Integer> ports = applicationPorts();
         return ports.isEmpty() || !Collections.disjoint(ports, other.applicationPorts());
@@ -158,7 +166,7 @@ record MemberSource(
                         .collect(Collectors.toSet());
     }
 
-    /** Heap of all that it announces. */
+    /** Returns the estimated heap usage of all applications that the member announces. */
     long bytes(ApplicationCost cost) {
         return announcement == null
                 ? 0
@@ -191,13 +199,16 @@ record MemberSource(
         return announcement != null && announcement.revision() > other.revision();
     }
 
-    /** The member's name and the beginning of its id: readable, and different for each run of a process. */
+    /**
+     * Returns the member's name followed by a prefix of its ID. The result is readable and differs for each run of a
+     * process.
+     */
     static String shortHandle(Member member) {
         String id = clean(member.id(), 64);
         return clean(member.name(), 64) + "-" + id.substring(0, Math.min(ID_CHARACTERS, id.length()));
     }
 
-    /** Used if two members have the same short handle. */
+    /** Returns a handle with the full ID, for use when two short handles collide. */
     static String longHandle(Member member) {
         return clean(member.name(), 64) + "-" + clean(member.id(), 64);
     }
@@ -212,7 +223,8 @@ record MemberSource(
                 member.id(),
                 handle,
                 name(),
-                // Of a load balancer that is away, only the applications are left.
+                // Show a load balancer that has left the cluster as a backend. It is still listed only because of the
+                // applications that it hosts.
                 absence == null ? member.role() : Role.BACKEND,
                 AddressText.of(member.address()),
                 condition(),

@@ -5,14 +5,14 @@ import io.scrimplb.membership.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member as the status shows it.
+ * The status of a cluster member.
  *
- * @param id identity of this run of the process
- * @param handle readable and unique name; another one after each restart
- * @param host name of its machine, which stays the same. Several members can have the same
- * @param address address in the cluster
- * @param self whether it is this process
- * @param claims what its certificate allows; null if this process does not know
+ * @param id identifies this run of the member's process
+ * @param handle a unique, readable name that changes with each restart
+ * @param host the machine's name, which is stable but may be shared by several members
+ * @param address the member's cluster address
+ * @param self whether the member is this process
+ * @param claims the rights granted by the member's certificate, or null if unknown
  */
 public record MemberStatus(
         String id,
@@ -32,7 +32,10 @@ public record MemberStatus(
         CONFIRMED("confirmed"),
         /** A member that does not answer. */
         SUSPECTED("suspected"),
-        /** A backend that left the cluster. Its endpoints serve applications that nobody else offers. */
+        /**
+         * A backend that has left the cluster. Its endpoints are still used for applications that no other member
+         * offers.
+         */
         AWAY("away");
 
         private final String label;

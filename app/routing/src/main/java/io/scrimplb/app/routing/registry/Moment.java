@@ -4,11 +4,11 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * One reading of both clocks. Deadlines use the monotonic clock. The wall clock is only for dates that people or other
- * processes read or write.
+ * A simultaneous reading of the monotonic clock and the wall clock. Deadlines use the monotonic clock. The wall clock
+ * is only for timestamps exchanged with users or other processes.
  *
- * @param startedAt the date of {@link Uptime#START}. It changes only when the clock of the machine is set, so dates
- *     that are derived from it do not jitter
+ * @param startedAt the wall-clock time of {@link Uptime#START}. It changes only when the system clock is set, so
+ *     timestamps derived from it do not jitter
  */
 record Moment(Uptime uptime, Instant wall, Instant startedAt) {
     boolean hasReached(Uptime deadline) {

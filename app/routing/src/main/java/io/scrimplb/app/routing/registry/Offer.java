@@ -27,16 +27,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One application as one source offers it, reduced to what it may have.
+ * One source's definition of an application, after the parts that the source is not permitted to use have been removed.
  *
- * @param source handle of the member, or {@link #STATIC}
+ * @param source the handle of the announcing member, or {@link #STATIC}
  * @param usable whether there is anything to forward
- * @param endpoints addresses of the application
- * @param routes the routes that it asks for and may have
- * @param rights what the member's join token allows; unlimited without a token
- * @param terms weight and other settings
- * @param refusals why it does not get everything that it asks for. The subjects of these problems have no name yet
- * @param entries each endpoint with its own terms if a member announces several; else empty
+ * @param endpoints the addresses of the application
+ * @param routes the requested routes that are permitted
+ * @param rights the rights granted by the member's join token; unlimited without a token
+ * @param terms the weight and other settings
+ * @param refusals the reasons why parts of the definition were rejected. The application's name is added to these
+ *     problems later
+ * @param entries the individual endpoints and their settings if the member announces several endpoints; otherwise empty
  */
 record Offer(
         String source,
@@ -48,10 +49,13 @@ record Offer(
         Terms terms,
         List<Problem> refusals,
         List<Entry> entries) {
-    /** Source of the applications in the load balancer's own configuration file. Handles of members differ from it. */
+    /**
+     * The source name for applications in the load balancer's own configuration. It never collides with a member
+     * handle.
+     */
     static final String STATIC = EndpointSpec.STATIC_MEMBER;
 
-    /** One of several endpoints of the application at a member. */
+    /** One of several endpoints that a member offers for the application. */
     record Entry(InetSocketAddress endpoint, Terms terms) {}
 
     /**
@@ -64,7 +68,7 @@ record Offer(
      */
     record Container(long createdMillis, long observedMillis, boolean wasNew, String filtersHash) {}
 
-    /** The offer itself, or one offer for each of its entries. */
+    /** Splits this offer into one offer per entry. If it has no entries, returns just this offer. */
     List<Offer> byEndpoint() {
         return entries.isEmpty()
                 ? List.of(this)
@@ -82,29 +86,32 @@ record Offer(
                         .toList();
     }
 
-    /** Whether the source is a load balancer, one level down in a tree. */
+    /** Returns whether the source is a child load balancer in a tree. */
     boolean isChild() {
         return terms.branch() != null;
     }
 
-    /** Its filters, those of the operator included; none if they are not known. */
+    /** Returns the offer's filters, including the operator's filters, or an empty list if they are unknown. */
     List<FilterSpec> filters() {
         return terms.settings().map(ApplicationSettings::filters).orElse(List.of());
     }
 
-    /** As {@link ApplicationSettings#hasFiltersOf}. False if the filters of either offer are not known. */
+    /**
+     * Compares filters using {@link ApplicationSettings#hasFiltersOf}. Returns false if either offer's filters are
+     * unknown.
+     */
     boolean hasFiltersOf(Offer other) {
         return terms.settings().isPresent()
                 && other.terms.settings().isPresent()
                 && terms.settings().get().hasFiltersOf(other.terms.settings().get());
     }
 
-    /** Whether it needs no endpoint, because a filter answers all requests. */
+    /** Returns whether the offer needs no endpoint because a filter responds to all requests. */
     boolean onlyResponds() {
         return endpoints.isEmpty() && filters().stream().anyMatch(RespondSpec.class::isInstance);
     }
 
-    /** Whether its clients can get answers. */
+    /** Returns whether the offer can serve requests, through either an endpoint or a filter. */
     boolean answers() {
         return !endpoints.isEmpty() || onlyResponds();
     }
@@ -137,7 +144,7 @@ record Offer(
         return source.equals(STATIC);
     }
 
-    /** Its version. Only for an offer with endpoints. */
+    /** Describes the offered version for rollout planning. The offer must have endpoints. */
     OfferedVersion offeredVersion(RolloutSettings settings, OptionalLong leftOutAfter) {
         Branch branch = terms.branch();
         return new OfferedVersion(
@@ -148,7 +155,7 @@ record Offer(
                 leftOutAfter);
     }
 
-    /** The routes that the offer asks for, with its rank. */
+    /** Returns a request to claim this offer's routes. The request's rank depends on the offer's source. */
     RouteClaim.Request request() {
         Claimant.Rank rank =
                 isStatic() ? Claimant.Rank.STATIC : rights.unlimited() ? Claimant.Rank.TRUSTED : Claimant.Rank.LIMITED;
@@ -156,8 +163,8 @@ record Offer(
     }
 
     /**
-     * The first host that is neither a wildcard nor an address: the name that certificates of its endpoints should
-     * have.
+     * Returns the first host that is neither a wildcard nor an IPv6 address. The endpoints' certificates are expected
+     * to match this name.
      */
     Optional<String> firstDomain() {
         return routes.kind() != Route.Kind.HTTP
@@ -168,9 +175,9 @@ record Offer(
     }
 
     /**
-     * Reduces the offer to some of its hosts.
+     * Returns a copy restricted to the given hosts.
      *
-     * @param refusal why the others are missing
+     * @param refusal why the other hosts were dropped
      */
     Offer withHosts(Set<String> hosts, Problem refusal) {
         List<Problem> all = new ArrayList<>(refusals);
@@ -179,7 +186,7 @@ record Offer(
                 source, protocol, usable, endpoints, routes.withHosts(hosts), rights, terms, List.copyOf(all), entries);
     }
 
-    /** The same offer with only some of its entries. */
+    /** Returns a copy restricted to the given entries. */
     Offer withEntries(List<Entry> kept, Problem refusal) {
         List<Problem> all = new ArrayList<>(refusals);
         all.add(refusal);
@@ -192,20 +199,23 @@ record Offer(
     }
 
     /**
-     * How requests are distributed and forwarded.
+     * The settings that control how requests are distributed and forwarded.
      *
-     * @param weight share of requests, 0 to 1000; of a child, the sum of those behind it
-     * @param compatibleWith further versions beside which its version may serve
-     * @param connection how to connect to its endpoints
-     * @param settings how to treat its requests; empty if its endpoints are left out because that is not known
-     * @param written the settings that it sets itself, a JSON object; null if there are none
-     * @param listenPort the port that it asks for; null for the default
-     * @param branch what is behind it if the source is a child in a tree; else null
-     * @param endpointName as {@link Application#endpointName}; empty for a static backend
-     * @param content the directory or Unix socket behind its endpoint; empty for an application that listens itself
-     * @param container null unless it comes from the labels of a container
-     * @param definedIn as {@link io.scrimplb.membership.ApplicationOptions#definedIn}
-     * @param definitionHash the {@link Offer#definitionHash} of an entry whose own routes differ from those of the whole offer; else null
+     * @param weight the relative share of requests, from 0 to 1000; for a child load balancer, the total weight of its
+     *     endpoints
+     * @param compatibleWith additional versions that may serve alongside this version
+     * @param connection how to connect to the endpoints
+     * @param settings the effective settings, or empty if they could not be parsed, in which case the endpoints are
+     *     excluded
+     * @param written the offer's own settings as a JSON object, or null
+     * @param listenPort the requested port, or null for the default port
+     * @param branch describes the subtree if the source is a child load balancer; otherwise null
+     * @param endpointName see {@link Application#endpointName}; empty for a static backend
+     * @param content the directory or Unix socket behind the endpoint; empty if the application has its own port
+     * @param container null unless the offer comes from container labels
+     * @param definedIn see {@link io.scrimplb.membership.ApplicationOptions#definedIn}
+     * @param definitionHash the {@link Offer#definitionHash} of an entry whose routes differ from the combined offer's
+     *     routes; otherwise null
      */
     record Terms(
             int weight,
@@ -240,7 +250,9 @@ record Offer(
                     hash);
         }
 
-        /** Keys of the settings that differ and hold for the whole application. Related ones count as one. */
+        /**
+         * Returns the keys of the application-wide settings that differ. Related settings are reported as a single key.
+         */
         List<String> differences(Terms other) {
             List<String> different = new ArrayList<>();
             if (!connection.equals(other.connection)) {
@@ -248,11 +260,12 @@ record Offer(
             }
             settings.ifPresent(own -> other.settings.ifPresent(others -> different.addAll(own.differences(others))));
             if (!version.equals(other.version)) {
-                // Each version may bring its own.
+                // Each version may have its own rollout settings.
                 different.remove("rollout");
             }
             if (branch != null) {
-                // A child applies these itself, and has its own way to the application.
+                // For a child load balancer, ignore differences in the settings that it applies itself, including how
+                // it connects to the application.
                 different.removeIf(key -> !ApplicationSettings.isForParents(key) || key.equals(CONNECTION));
             }
             return different;

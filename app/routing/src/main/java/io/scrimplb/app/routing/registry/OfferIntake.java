@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Turns announcements into offers. Checks addresses, routes and quotas in the same way for all who announce. Not
+ * Converts announcements to offers, applying the same address, route and quota checks to every announcing source. Not
  * thread-safe.
  */
 final class OfferIntake {
@@ -66,7 +66,8 @@ final class OfferIntake {
 
     /** Replaces the offers of the selected static backends, and removes those in {@code mayBeGone} that no longer exist. */
     void replace(Source.Configuration configuration, Predicate<String> selected, Set<String> mayBeGone) {
-        // A refusal would be lost unless the refused backend were checked again.
+        // If any static backend is currently rejected, revalidate all of them, not just the changed ones. The update
+        // below clears all their recorded rejections, so those of unchanged backends would be lost.
         boolean all = applications.refusals().containsKey(Offer.STATIC);
         List<StaticBackend> checked = configuration.backends().stream()
                 .filter(backend -> all || selected.test(backend.name()))
@@ -138,8 +139,11 @@ final class OfferIntake {
     }
 
     /**
-     * Gives the application files of a source priority over its containers. A source lists its files first when it starts, so with this rule
-     * a contested route has the same winner before and after a restart.
+     * Gives an application defined in a file priority over a container on the same backend, if both request the same
+     * route.
+     *
+     * <p>Normally the first to request a route keeps it. A restarted backend announces its files first, so without this
+     * rule a restart could move the route from the container to the file.
      */
     private void putFilesBeforeContainers(String source, Map<String, List<Application>> byName) {
         Map<String, Claims> files = new HashMap<>();
@@ -159,7 +163,7 @@ final class OfferIntake {
         }
     }
 
-    /** As {@link Registry#closePathsOf}. */
+    /** Implements {@link Registry#closePathsOf} for one backend. */
     void closePathsOf(SavedBackend backend) {
         Claims rights = comparable(backend.facts().claims());
         applications.closed().defineAway(definitions(backend.member().id(), backend.announcement(), rights), now);
@@ -172,8 +176,9 @@ final class OfferIntake {
     }
 
     /**
-     * Describes an announced application for {@link ClosedPaths}. Returns empty if it would close routes and its owner
-     * has no right to any of them.
+     * Converts an announced application to the form that {@link ClosedPaths} uses to decide which routes to block.
+     * Returns empty for a protected or unreadable application whose owner may not use any of its routes, because there
+     * is nothing to block.
      */
     private Optional<ClosedPaths.Definition> definition(String source, Application application, Claims rights) {
         String name = validator.name(application, rights);
@@ -205,7 +210,7 @@ final class OfferIntake {
                 && application.admission().test(offer);
     }
 
-    /** The definition of a static backend whose offer is in the table. */
+    /** Returns the definition of a static backend. Its offer must already be in the table. */
     private ClosedPaths.Definition definition(Application application) {
         String name = application.name();
         ClosedPath.Place place = ClosedPath.Place.of(application, true);
@@ -215,8 +220,10 @@ final class OfferIntake {
     }
 
     /**
-     * A child of the operator says which tenant an application belongs to. A child that is a tenant itself answers for all behind
-     * it: otherwise it could invent tenants, to get their quotas or a more specific token.
+     * Returns the rights of an application's owner, which are normally those of the announcing member.
+     *
+     * <p>A child load balancer run by the operator may name a tenant as the owner instead. A child run by a tenant may
+     * not, because it could invent tenants to gain more quota or a more specific token.
      */
     private static Claims ownerRights(Application application, Claims ofSource) {
         Branch branch = application.branch();
@@ -224,18 +231,20 @@ final class OfferIntake {
         return tenant != null && ofSource.unlimited() ? comparable(tenant) : ofSource;
     }
 
-    /** The name that an application of a member has here. */
+    /** Returns the registry name of a member's application. */
     String name(Application application, MemberFacts facts) {
         return validator.name(application, comparable(facts.claims()));
     }
 
-    /** Whether an entry has the name and the owner of a member's application. */
+    /**
+     * Returns whether a closed path belongs to the given application, meaning that both have the same name and owner.
+     */
     boolean isAbout(ClosedPath entry, Application application, MemberFacts facts) {
         Claims rights = ownerRights(application, comparable(facts.claims()));
         return entry.rights().equals(rights) && entry.name().equals(validator.name(application, rights));
     }
 
-    /** The offer that an application would make, whatever its address is. Changes nothing. */
+    /** Returns the offer that an application would produce, skipping the address check. Has no side effects. */
     Offer examine(Source source, Application application, MemberFacts facts) {
         var anywhere =
                 new EndpointAddressRules.Verdict(new InetSocketAddress(InetAddress.getLoopbackAddress(), 1), null);
@@ -243,7 +252,10 @@ final class OfferIntake {
                 source, name(application, facts), application.at(1, null), anywhere, comparable(facts.claims()));
     }
 
-    /** The rights that count in this package: unlimited for all of the operator's machines, and without order and addresses. */
+    /**
+     * Normalizes rights for comparison. The operator's machines get unlimited rights. For tenants, the domains are
+     * sorted and the addresses are dropped.
+     */
     static Claims comparable(Claims claims) {
         return claims.isOperator()
                 ? Claims.UNLIMITED

@@ -39,15 +39,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns announced applications into offers. Checks what they ask for against the operator's policy and the member's
- * join token. Announcements come from others, so every name, domain and path is checked here, even if something checked
- * it before: nothing malformed reaches a spec, a metric label or a log line.
+ * Converts announced applications to offers, validating them against the operator's policy and the member's join token.
+ * Announcements are untrusted input, so every name, domain and path is validated here even if it was validated earlier.
+ * Malformed values therefore never reach a spec, a metric label or a log line.
  */
 final class OfferValidator {
-    /** Certificate authorities check domains below this path (RFC 8555, 8.3). */
+    /** The path prefix that CAs use to validate domains (RFC 8555, 8.3). */
     private static final String CHALLENGES = "/.well-known/acme-challenge";
 
-    /** Names listed in one message; the others are only counted. */
+    /** Maximum number of names listed in a message. Further names are only counted. */
     private static final int MAX_LISTED = 3;
 
     private static final int MIN_WEIGHT = 0;
@@ -58,24 +58,30 @@ final class OfferValidator {
     private static final Pattern IPV6_DOMAIN = Pattern.compile("\\[[0-9a-f:.]{2,45}]");
     private static final Pattern PATH = Pattern.compile("/[\\x21-\\x7e]{0,1023}");
 
-    /** Texts of settings whose result is kept. Most backends of an application announce the same. */
+    /**
+     * Maximum number of entries in the cache of parsed settings. Most backends of an application announce identical
+     * settings.
+     */
     private static final int MAX_KNOWN = 256;
 
-    /** Heap for them. They may be of offers that were refused, so no quota counts them. */
+    /**
+     * Heap limit for the cache of parsed settings. The cache needs its own limit because it also holds the settings of
+     * rejected applications, which do not count toward any member's quota.
+     */
     private static final int MAX_KNOWN_BYTES = 512 * 1024;
 
     private final ClaimPolicy policy;
     private final TokenDomains tokens;
-    /** A cache, which also lets equal settings share their memory. Previews use it from other threads. */
+    /** Cache of parsed settings, which also deduplicates equal settings. Previews access it from other threads. */
     private final Map<SettingsText, ReadSettings> known = new HashMap<>();
 
     private long knownBytes;
 
-    /** @param application its name if the operator decided something about just this application, else empty */
+    /** @param application the application's name if the operator has overrides specific to it; otherwise empty */
     private record SettingsText(
             String application, @Nullable String own) {}
 
-    /** @param faults why some of the settings are not used, one line each */
+    /** @param faults one line for each setting that was ignored */
     private record ReadSettings(Optional<ApplicationSettings> settings, List<String> faults) {}
 
     OfferValidator(ClaimPolicy policy, TokenDomains tokens) {
@@ -87,7 +93,7 @@ final class OfferValidator {
         return NAME.matcher(name).matches() || ApplicationRules.isQualifiedName(name);
     }
 
-    /** What an announced application is called here; see {@link ApplicationNames}. */
+    /** Returns the registry name of an announced application; see {@link ApplicationNames}. */
     String name(Application application, Claims rights) {
         if (rights.unlimited()) {
             return UpstreamSpec.localName(application.name());
@@ -98,11 +104,11 @@ final class OfferValidator {
     }
 
     /**
-     * Checks an application that a member announced.
+     * Validates an application announced by a member.
      *
-     * @param name as in {@link #name}
-     * @param verdict address of the application, or why it is refused
-     * @param rights what the member's join token allows; unlimited without a token
+     * @param name the result of {@link #name}
+     * @param verdict the application's address, or the reason why it was rejected
+     * @param rights the rights granted by the member's join token; unlimited if it has no token
      */
     Offer announced(
             Source origin, String name, Application application, EndpointAddressRules.Verdict verdict, Claims rights) {
@@ -143,8 +149,12 @@ final class OfferValidator {
     }
 
     /**
-     * A host in a tenant's {@code rewrite} that it may not use. With it, the tenant could reach other sites of a shared server from the load
-     * balancer's address. Through its own tunnel it reaches only what it could reach itself.
+     * Returns a host that a tenant's {@code rewrite} filters target but that the tenant may not use. Such a rewrite
+     * would let the tenant reach other sites on a shared server, with requests that come from the load balancer's
+     * address.
+     *
+     * <p>Names such as {@code localhost} are allowed if the endpoint is behind the tenant's own tunnel, because the
+     * tenant can reach that server anyway.
      */
     private Optional<String> foreignHost(
             String source, @Nullable String own, @Nullable InetSocketAddress endpoint, Claims rights) {
@@ -172,7 +182,7 @@ final class OfferValidator {
                 .orElse(List.of());
     }
 
-    /** Checks an application from the load balancer's own file. It needs no permission, but has to be well-formed. */
+    /** Validates a static backend. It needs no permission for its routes, but must be well-formed. */
     Offer fromFile(StaticBackend backend) {
         Application application = backend.application();
         List<Problem> refusals = new ArrayList<>();
@@ -213,7 +223,7 @@ final class OfferValidator {
                 }
             }
         } catch (JsonProcessingException unreadable) {
-            // Such an offer is refused, and gets no endpoint.
+            // An offer with unreadable settings is rejected anyway and gets no endpoint.
             return null;
         }
         return new Offer.Container(
@@ -240,7 +250,8 @@ final class OfferValidator {
     }
 
     /**
-     * Empty if the application's certificate authorities cannot be read: without them any certificate would be trusted.
+     * Parses the settings for connecting to an endpoint. Returns empty if the CA certificates are invalid, because the
+     * endpoint's certificate could then not be verified.
      */
     private static Optional<ConnectionTerms> connection(
             String source, ApplicationOptions options, List<Problem> refusals) {
@@ -252,7 +263,10 @@ final class OfferValidator {
         }
     }
 
-    /** Empty if its filters cannot be read: they may protect the application. */
+    /**
+     * Parses an application's settings. Returns empty if the filters cannot be parsed, because ignoring them could
+     * leave the application unprotected.
+     */
     private synchronized Optional<ApplicationSettings> settings(
             String source, String application, @Nullable String own, List<Problem> refusals) {
         if (known.size() >= MAX_KNOWN || knownBytes > MAX_KNOWN_BYTES) {
@@ -289,10 +303,10 @@ final class OfferValidator {
     }
 
     /**
-     * Routes that an application asks for.
+     * The routes that an application requests.
      *
-     * @param permitted whether the operator asks for them, so that no permission is needed
-     * @param rights what the member's join token allows
+     * @param permitted whether the request comes from the operator and therefore needs no permission
+     * @param rights the rights granted by the member's join token
      */
     private record Request(
             @Nullable Integer listenPort, List<String> domains, List<String> paths, boolean permitted, Claims rights) {
@@ -305,12 +319,15 @@ final class OfferValidator {
         }
     }
 
-    /** Applications that speak TLS themselves get the https port. */
+    /** Returns the default listen port for a protocol. TLS passthrough uses the HTTPS port. */
     private int defaultPort(ApplicationProtocol protocol) {
         return protocol == ApplicationProtocol.TLS ? policy.tls().httpsPort() : policy.defaultListenPort();
     }
 
-    /** Returns those routes of a place that an owner with the given rights may claim. */
+    /**
+     * Resolves the routes recorded in a closed-path entry, and returns those that an owner with the given rights may
+     * use.
+     */
     RouteSet routes(ClosedPath.Place place, Claims rights) {
         Request request = new Request(place.listenPort(), place.domains(), place.paths(), place.permitted(), rights);
         return routes("", place.protocol(), request, new ArrayList<>());
@@ -331,10 +348,10 @@ final class OfferValidator {
                 .orElse(true);
     }
 
-    /** The routes that an application may have. */
+    /** Returns the requested routes that are permitted, and adds a line to {@code refusals} for each rejection. */
     private RouteSet routes(String source, ApplicationProtocol protocol, Request request, List<Problem> refusals) {
         int asked = request.listenPort() == null ? defaultPort(protocol) : request.listenPort();
-        // The redirect port sends every request to https, so the application is reached there.
+        // If the application asks for the port that only redirects to HTTPS, serve it on the HTTPS port instead.
         boolean moved = !protocol.takesWholePort() && policy.tls().movesToHttps(asked);
         int port = moved ? policy.tls().httpsPort() : asked;
         RouteSet routes = RouteSet.NONE;
@@ -419,7 +436,7 @@ final class OfferValidator {
         return RouteSet.NONE;
     }
 
-    /** The requested hosts that it may have. */
+    /** Returns the requested hosts that are valid and permitted. */
     private Set<String> hosts(String source, Request request, List<Problem> refusals) {
         Set<String> hosts = new LinkedHashSet<>();
         List<String> malformed = new ArrayList<>();
@@ -470,7 +487,9 @@ final class OfferValidator {
         for (String path : request.paths().isEmpty() ? List.of("/") : request.paths()) {
             String prefix = withoutTrailingSlash(path);
             if (PathPrefix.isPattern(path)) {
-                // Otherwise another application would get these requests, without the filters of this one.
+                // Path patterns are not supported, but still reserve the literal prefix before the pattern. Otherwise,
+                // another application would receive the requests meant for this application, without this application's
+                // filters.
                 prefix = PathPrefix.beforePattern(path);
             }
             if (!PATH.matcher(path).matches()) {
@@ -491,7 +510,10 @@ final class OfferValidator {
         return host.equals(Claims.ANY_DOMAIN) ? "'any host'" : host;
     }
 
-    /** Prefixes match whole segments, so {@code /api/} and {@code /api} are the same claim. */
+    /**
+     * Removes trailing slashes from a path prefix. Prefixes match whole segments, so {@code /api/} and {@code /api} are
+     * the same route.
+     */
     private static String withoutTrailingSlash(String path) {
         int end = path.length();
         while (end > 1 && path.charAt(end - 1) == '/') {
@@ -500,7 +522,7 @@ final class OfferValidator {
         return path.substring(0, end);
     }
 
-    /** The first few names, safe for a log line. */
+    /** Formats the first few names for safe use in a log line. */
     static String listed(List<String> names) {
         return listed(names, MAX_LISTED);
     }
@@ -515,7 +537,7 @@ final class OfferValidator {
         return rest > 0 ? text + " and " + rest + " more" : text.toString();
     }
 
-    /** Makes text from others safe for a log line: visible ASCII, at most 64 characters. */
+    /** Sanitizes untrusted text for logging by restricting it to printable ASCII and truncating it to 64 characters. */
     static String printable(String text) {
         StringBuilder clean = new StringBuilder();
         for (int i = 0; i < Math.min(text.length(), 64); i++) {

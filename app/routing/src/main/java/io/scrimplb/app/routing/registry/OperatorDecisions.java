@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What operators decided about endpoints, members and maintenance, at one moment. Immutable.
+ * An immutable snapshot of the operators' overrides for endpoints, members and maintenance.
  *
- * @param members states of members by handle, without enabled ones
- * @param now a maintenance that ended before does not count
+ * @param members the state of each member that is not enabled, by handle
+ * @param now the time of the snapshot; maintenance that ended earlier is ignored
  */
 record OperatorDecisions(SharedConfig shared, Map<String, AdminState> members, Instant now) {
 
@@ -43,16 +43,17 @@ record OperatorDecisions(SharedConfig shared, Map<String, AdminState> members, I
 
     private EndpointOverride decision(String application, InetSocketAddress endpoint) {
         SharedConfig.ApplicationOverride decision = shared.application(application);
-        // There may be thousands of endpoints, and few are decided about.
+        // Format the address only if the application has endpoint overrides. Few do, and this may run for thousands of
+        // endpoints.
         return decision.endpoints().isEmpty() ? EndpointOverride.NONE : decision.endpoint(AddressText.of(endpoint));
     }
 
-    /** The maintenance of an application; empty if there is none now. */
+    /** Returns an application's current maintenance, if any. */
     Optional<MaintenanceSpec> maintenance(String application) {
         return shared.application(application).maintenance(now);
     }
 
-    /** When the next maintenance ends by itself. */
+    /** Returns the next time at which a maintenance period expires. */
     Optional<Instant> maintenanceEnd() {
         return shared.applications().values().stream()
                 .flatMap(application -> application.maintenance().flatMap(MaintenanceSpec::until).stream())

@@ -22,11 +22,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Tells a member where one of its applications is served, what is in the way of a new one, and what a change would take away. Only the
- * operator's machines learn the last: it takes a trial with all applications, and names those of others. Changes nothing. Not thread-safe.
+ * Answers a member's questions about an application: where it is served, what it conflicts with, and what changing it
+ * would disrupt. Has no side effects. Not thread-safe.
+ *
+ * <p>Only the operator's machines are told about disruptions. Finding them is expensive, and the answer reveals the
+ * names of other owners' applications.
  */
 record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, Moment now) {
-    /** Routes that an answer names. */
+    /** Maximum number of routes listed in an answer. */
     private static final int MAX_ROUTES = WireLimits.REPORT_LINES;
 
     Placements(Plan plan, Moment now) {
@@ -88,7 +91,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         if (present.byEndpoint().stream()
                 .noneMatch(entry ->
                         Objects.equals(entry.terms().written(), offer.terms().written()))) {
-            // The changed settings have not arrived yet.
+            // Do not report the application as served yet. The member asks about new settings, but the announcement
+            // with those settings has not arrived.
             return new Placement(number, Placement.State.FREE, List.of(), List.of());
         }
         List<String> notes = new ArrayList<>(refusals(member, name));
@@ -116,7 +120,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                 notes);
     }
 
-    /** @param removals as {@link Registry#removals} */
+    /** @param removals the result of {@link Registry#removals} */
     Placement ofRemoval(MemberSource member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
         if (!inquiry.application().isClosed()) {
             return placement(inquiry.number(), tried(member, facts, inquiry, removals), false);
@@ -128,7 +132,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             letsIn |= waits;
             if (waits) {
                 lines.add("the earlier protection of " + entry.name()
-                        + " ends, and the endpoints that were left out serve it with their own filters");
+                        + " ends, so the endpoints that were excluded for having other filters now receive requests");
             } else if (applications.closed().closesRoutes(entry)) {
                 lines.add("the paths of " + entry.name()
                         + " are no longer closed, so other applications get their requests");
@@ -151,7 +155,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             String name = inquiry.application().name();
             Announcement last = Objects.requireNonNullElse(member.announcement(), Announcement.NONE);
             List<Application> offered = new ArrayList<>(last.applications());
-            // A removal by name alone leaves the member's usable definitions in place.
+            // Remove the member's current definitions with this name. If the inquiry is about an unreadable definition
+            // (isClosed), remove only the unreadable ones.
             offered.removeIf(one -> one.name().equals(name)
                     && (one.isClosed() || !inquiry.application().isClosed()));
             if (inquiry.question() == Inquiry.Question.ADDING) {
@@ -169,7 +174,10 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         return new Placement(number, state, List.of(), effects.others(), effects.takesAway(), letsIn);
     }
 
-    /** Many servers may announce at the same time, so only one that comes near another application is tried. */
+    /**
+     * Returns whether a lease could overlap with another application, so that its effects must be simulated. Other
+     * leases skip the costly simulation, because many servers may announce themselves at once.
+     */
     static boolean needsPreview(LeasedEndpoint lease, OfferIntake intake, ApplicationTable applications) {
         String name = intake.name(lease.application(), lease.facts());
         RouteSet routes = intake.examine(new Source.Lease(lease), lease.application(), lease.facts())
@@ -204,7 +212,11 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         return route.url(port != null && port.decrypts());
     }
 
-    /** Names a live application that has one of the routes, and would keep it. One that only waits for a route of {@code name} does not count. */
+    /**
+     * Returns a problem if another running application already has one of the offer's routes and would not give it up.
+     * Routes that are already assigned to the application {@code name} are not checked, even if other applications are
+     * waiting for them.
+     */
     private Optional<Problem> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
         boolean wholePort = routes.kind().takesWholePort();
@@ -238,14 +250,19 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         return Optional.empty();
     }
 
-    /** Tenants that are still waiting after a restart count as served, so that the preview shows what they would lose. */
+    /**
+     * Simulates a change and returns its effects.
+     *
+     * <p>Tenants normally get their routes only a short while after a restart. The simulation skips that wait, or it
+     * would miss routes that the change takes away from tenants.
+     */
     private Effects preview(String name, Sources changed, List<ClosedPath> removals) {
         PlanPolicy policy = plan.policy().withLimitedWait(false);
         Plan before = Planner.plan(plan.sources(), policy, plan, now);
         return Planner.plan(changed, removals, policy, before, now).effectsSince(before, Set.of(name));
     }
 
-    /** Whether a listener at the port of an endpoint would get what is sent to that endpoint. */
+    /** Returns whether a listener on an endpoint's port would receive the traffic sent to that endpoint. */
     private boolean wouldListenAt(InetSocketAddress endpoint) {
         return plan.spec().listeners().stream()
                 .limit(1)
@@ -254,7 +271,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                         .isBoundAt(new InetSocketAddress(any.address().getAddress(), endpoint.getPort()), endpoint));
     }
 
-    /** What a member is told about one of its applications. */
+    /** Returns the rejection messages that concern a member or the given application of that member. */
     private List<String> refusals(MemberSource known, String application) {
         return plan.refusalsOf(known).stream()
                 .filter(problem -> !problem.subject().kind().equals(Subject.APPLICATION)

@@ -19,9 +19,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the {@link Planner} has decided: the desired state of the proxy, the status and the problems. A plan also holds
- * its inputs and the ownership of routes, from which the next plan continues. It never changes, and any thread may read
- * it.
+ * The output of the {@link Planner}: the desired state of the proxy, the status and the problems. A plan also holds its
+ * inputs and the route ownership, which are the starting point of the next plan. Immutable and thread-safe.
  */
 public final class Plan {
     private final Sources sources;
@@ -39,12 +38,15 @@ public final class Plan {
     private final RegistryStatus status;
     private final Optional<Uptime> deadline;
 
-    /** Computed on demand, because only a child in a tree needs it. */
+    /**
+     * The upstreams to announce to parent load balancers. Computed lazily, because a load balancer without parents
+     * never needs them.
+     */
     private volatile @Nullable List<ExportedUpstream> served;
 
     /**
-     * @param applications belongs to the plan from now on, and must not be changed any more
-     * @param previous supplies the parts that have not changed; null for the first plan
+     * @param applications the table, which the plan takes over and the caller must no longer modify
+     * @param previous supplies the unchanged parts; null for the first plan
      */
     Plan(
             Sources sources,
@@ -123,7 +125,7 @@ public final class Plan {
         return certificateHosts;
     }
 
-    /** Returns the reasons why a source does not get everything that it offers. */
+    /** Returns the reasons why parts of a source's offers were rejected. */
     List<Problem> refusalsOf(Source source) {
         return List.copyOf(refusals.getOrDefault(source.handle(), Set.of()));
     }
@@ -144,14 +146,17 @@ public final class Plan {
     }
 
     /**
-     * Returns when the same offers lead to another plan, because a further host may get a certificate, a maintenance ends,
-     * or a closed path has to be reported.
+     * Returns when the plan must be recomputed even if no offer changes. This happens when certificate quota becomes
+     * available, a maintenance period ends, or a closed path must be reported.
      */
     Optional<Uptime> deadline() {
         return deadline;
     }
 
-    /** Returns whether the deadline has passed, or the dates in this plan are wrong because the clock was set. */
+    /**
+     * Returns whether this plan must be recomputed. That is the case when its deadline has passed, or when the system
+     * clock has been adjusted, which makes the plan's dates wrong.
+     */
     boolean isOutdated(Moment now) {
         return deadline.filter(now::hasReached).isPresent() || !now.startedAt().equals(time.startedAt());
     }
@@ -207,12 +212,12 @@ public final class Plan {
         });
         Map<String, Claims> rights = assignment.rightsByHost();
         rights.keySet().retainAll(decrypted);
-        // A host without a known holder has the right to nothing else.
+        // If a host's owner is unknown, treat the owner as entitled to this one host and no others.
         decrypted.forEach(host -> rights.computeIfAbsent(host, only -> new Claims(List.of(only), List.of())));
         return Collections.unmodifiableMap(rights);
     }
 
-    /** Numbers the spec of the next plan. The revision grows only if anything else has changed. */
+    /** Assigns a revision to the next plan's spec. The revision is incremented only if the content has changed. */
     private ProxySpec nextRevision(ProxySpec next) {
         return withRevision(next, spec.revision()).equals(spec) ? spec : withRevision(next, spec.revision() + 1);
     }

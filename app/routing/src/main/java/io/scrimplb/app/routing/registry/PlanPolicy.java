@@ -3,9 +3,9 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 
 /**
- * Everything besides the sources and the time that a plan depends on.
+ * All inputs of a plan other than the sources and the time.
  *
- * @param limitedWait whether members with join tokens get no routes yet; see {@link Registry#LIMITED_WAIT}
+ * @param limitedWait whether routes are still withheld from members with join tokens; see {@link Registry#LIMITED_WAIT}
  */
 record PlanPolicy(
         RegistryPolicy operator,
@@ -14,7 +14,10 @@ record PlanPolicy(
         TlsMaterial material,
         boolean limitedWait) {
 
-    /** The retention stays as it was at startup, and endpoints that were once forbidden stay forbidden. */
+    /**
+     * Returns a copy with a new operator policy. The retention settings keep their startup values, and endpoints that
+     * were forbidden stay forbidden.
+     */
     PlanPolicy with(RegistryPolicy next) {
         var merged = new RegistryPolicy(
                 next.claims(), retention(), next.forwarding(), next.forbiddenEndpoints(), next.shared());

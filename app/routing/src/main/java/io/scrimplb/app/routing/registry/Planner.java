@@ -66,7 +66,7 @@ public final class Planner {
         return plan(sources, List.of(), policy, previous, now);
     }
 
-    /** Returns the plan that follows {@code previous} if some closed paths are merged as well. */
+    /** Computes the next plan after {@code previous}, and merges the given closed paths into it. */
     static Plan plan(Sources sources, List<ClosedPath> merged, PlanPolicy policy, Plan previous, Moment now) {
         Planner planner = new Planner(previous, endpoint -> {});
         planner.advance(sources, policy, now);
@@ -75,13 +75,16 @@ public final class Planner {
         return planner.finish(null);
     }
 
-    /** Returns the plan that another configuration would lead to, once members with join tokens no longer have to wait. */
+    /**
+     * Returns the plan that a different configuration would produce. The preview includes the routes of members with
+     * join tokens, even during the period after startup in which those routes are withheld.
+     */
     public static Plan preview(Plan current, RegistryPolicy policy, List<StaticBackend> backends) {
         Sources sources = current.sources().withStaticBackends(backends, true);
         return plan(sources, current.policy().with(policy).withLimitedWait(false), current, current.time());
     }
 
-    /** Returns the sources that were last passed in, without what has expired or has been removed since. */
+    /** Returns the most recently supplied sources, excluding any that have since expired or been removed. */
     Sources sources() {
         return sources;
     }
@@ -99,8 +102,8 @@ public final class Planner {
     }
 
     /**
-     * Moves on to the next state of the inputs. If this fails, the inputs still count as seen, so that one faulty
-     * announcement cannot block later changes.
+     * Applies new sources and a new policy. If this method throws, the new inputs are still recorded as current, so
+     * that a faulty announcement is not retried and cannot block later changes.
      *
      * @return whether the plan may change
      */
@@ -140,12 +143,13 @@ public final class Planner {
         }
         intake().replace(sources.configuration(), name -> affected.isEmpty() || names.contains(name), Set.of());
         if (renames) {
-            // A tenant's application is named after the hosts that it may claim, and those may have changed.
+            // The name of a tenant's application depends on which hosts it may claim. Those hosts may have changed, so
+            // recompute the names.
             applications.rename(this::resubmitAll);
         } else if (affectsAll || !sources.away().isEmpty()) {
             resubmitAll();
         } else {
-            // An application that was refused may fit with its new settings.
+            // Also retry refused applications, because they may fit within the quota under their new settings.
             resubmit(source -> applications.refusals().containsKey(source)
                     || !Collections.disjoint(applications.names(source), names));
             useFreedRoom();
@@ -203,15 +207,18 @@ public final class Planner {
         }
     }
 
-    /** Removes the offers of some sources without remembering their routes. Only their closed paths remain. */
+    /**
+     * Removes everything that the revoked sources announced. Their routes are forgotten at once, but their closed paths
+     * stay closed.
+     */
     private void revoke(Sources before, Set<String> revoked) {
         List<String> names = new ArrayList<>(applications.namesOf(application -> !application.isOnlyRemembered()));
         for (String handle : revoked) {
             Source source = before.get(handle);
             applications.remove(handle, source instanceof Source.Lease);
-            // The applications of an unreachable machine are only remembered already. A tenant's announcement is not
-            // used to
-            // find them, because it could name the applications of others.
+            // Also collect the application names from the revoked machine's last announcement, because 'names' lacks
+            // them if the machine was already unreachable. Do this only for trusted machines: a tenant could have
+            // announced someone else's application.
             if (source instanceof MemberSource member && member.isTrusted() && member.announcement() != null) {
                 member.announcement().applications().forEach(application -> names.add(application.name()));
             }
@@ -234,7 +241,7 @@ public final class Planner {
         useFreedRoom();
     }
 
-    /** Checks the announcements of the selected sources again, unless they are away. */
+    /** Rechecks the announcement of each source whose handle matches. Skips backends that have left the cluster. */
     private void resubmit(Predicate<String> handles) {
         sources.announcers()
                 .filter(source -> !source.isAway() && handles.test(source.handle()))
@@ -287,7 +294,7 @@ public final class Planner {
         }
     }
 
-    /** Acts on the deadlines that have passed, and returns whether the plan may change. */
+    /** Processes expired deadlines and returns whether the plan may change. */
     boolean expire() {
         Sources before = sources;
         Set<MemberSource> gone = new LinkedHashSet<>(sources.expired(applications.quota(), now));
@@ -308,8 +315,11 @@ public final class Planner {
     }
 
     /**
-     * Returns whether an away backend can be forgotten early, because for some time others have served its applications
-     * or all its TCP endpoints have been unreachable. UDP endpoints cannot be checked, but those in a tunnel end with it.
+     * Returns whether a backend that has left can be forgotten early. It can if other backends serve its applications,
+     * or if all its TCP endpoints are unreachable. In both cases, a waiting period applies.
+     *
+     * <p>UDP endpoints cannot be probed. A UDP-only backend is assumed to be unreachable if it used a tunnel, and
+     * reachable otherwise.
      */
     private boolean isUseless(MemberSource backend, Set<String> needed) {
         boolean leftLongAgo = isLongAgo(backend.away().since());
@@ -337,13 +347,13 @@ public final class Planner {
     }
 
     /**
-     * Completes the plan. The planner must not be used afterwards, unless this method has failed.
+     * Completes the plan. Once this method has succeeded, the planner must not be used again.
      *
-     * @param rollouts is told the versions on offer and decides their roles; null to keep the roles of the previous plan
+     * @param rollouts assigns a role to each announced version; null to keep the roles from the previous plan
      */
     Plan finish(@Nullable Rollouts rollouts) {
-        // Plan twice. The version plan decides whose filters are in force, and therefore which offers are rivals. New
-        // rivals can in turn change the plan.
+        // Plan the versions twice. The first pass determines which version's filters apply, and therefore which offers
+        // are excluded for having different filters. Excluding those offers can in turn change the version plan.
         if (rollouts != null) {
             applications.planVersions(rollouts, true, sources.isSettled(), now.wall());
         }

@@ -15,28 +15,36 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a listen port is used for: HTTP, TCP or TLS passthrough; a UDP port has only one use. The best rank decides. Among equal ranks the port keeps its
- * use while somebody needs it, so a TCP application that waits for the port does not break HTTP applications that came after
- * it and are served. Claims of members with join tokens count only where nobody else claims the port, and only if they are not
- * refused.
+ * Decides whether a listen port is used for HTTP, raw TCP or TLS passthrough when applications disagree. A UDP port has
+ * only one possible use.
  *
- * <p>A port that decrypts HTTP can also pass TLS connections on. Each host is then either decrypted or passed on, by the same
- * rule.
+ * <p>The claim with the highest rank wins. Among equal ranks, the port keeps its current use as long as any application
+ * needs it that way. A waiting TCP application therefore cannot displace running HTTP applications. A tenant's claim is
+ * ignored if it was rejected or if the operator also claims the port.
+ *
+ * <p>A port that terminates TLS can also pass TLS connections through. The same rules then decide for each host whether
+ * TLS is terminated or passed through.
  */
 final class PortUsage {
     private final ListenPort port;
     private final int number;
-    /** Number of claims of each claimant, in order of priority. */
+    /**
+     * The applications that request this port, grouped by kind of route and sorted by priority. Each value counts that
+     * application's route claims on the port.
+     */
     private final Map<Route.Kind, TreeMap<Claimant, Integer>> byKind = new EnumMap<>(Route.Kind.class);
-    /** Hosts that are passed on although the port decrypts. */
+    /** Hosts that use TLS passthrough on a port that otherwise terminates TLS. */
     private final Set<String> passedOn = new HashSet<>();
 
     private ClaimPolicy policy;
     private Route.Kind use = Route.Kind.HTTP;
-    /** The claimant that decided the use; null while nobody needs the port. */
+    /** The claimant that determined the port's use, or null if the port is unused. */
     private @Nullable Claimant holder;
 
-    /** Why no application gets all of it. */
+    /**
+     * The reason why this port is reserved, or empty if it is not. No application may take a reserved port entirely for
+     * itself.
+     */
     private Optional<Obstacle> reserved = Optional.empty();
 
     PortUsage(ListenPort port, ClaimPolicy policy) {
@@ -58,7 +66,7 @@ final class PortUsage {
         return copy;
     }
 
-    /** Whether anybody claims it for something else than HTTP. */
+    /** Returns whether the port has any claims for raw TCP or TLS passthrough. */
     boolean hasRawClaims() {
         return !claimants(Route.Kind.TCP).isEmpty()
                 || !claimants(Route.Kind.PASSTHROUGH).isEmpty();
@@ -74,7 +82,10 @@ final class PortUsage {
         return port;
     }
 
-    /** Replaces the policy. Call {@link #settle(String, List)} for every host and then {@link #settle()} after it. */
+    /**
+     * Replaces the policy. Afterwards, the caller must call {@link #settle(String, List)} for every host, and finally
+     * {@link #settle()}.
+     */
     void policy(ClaimPolicy next) {
         policy = next;
     }
@@ -95,7 +106,10 @@ final class PortUsage {
         return byKind.values().stream().allMatch(Map::isEmpty);
     }
 
-    /** Decides the use of the port after a change, unless only members with join tokens claim it. */
+    /**
+     * Decides how the port is used after its claims have changed. Does nothing if all claims come from members with
+     * join tokens.
+     */
     void settle() {
         Map<Route.Kind, Claimant> firsts = new EnumMap<>(Route.Kind.class);
         byKind.forEach((kind, claimants) -> {
@@ -136,7 +150,10 @@ final class PortUsage {
         holder = first;
     }
 
-    /** The better rank wins, then the present use of the port, then the earlier claimant. */
+    /**
+     * Compares two claimants. The higher rank wins, then the claimant that matches the port's current use, then the
+     * earlier claimant.
+     */
     private boolean hasPriority(Claimant one, Route.Kind kind, Claimant other, Route.Kind otherKind) {
         int order = one.rank().compareTo(other.rank());
         if (order != 0 || isInUseAs(otherKind)) {
@@ -145,7 +162,7 @@ final class PortUsage {
         return isInUseAs(kind) || one.compareTo(other) < 0;
     }
 
-    /** @param reason as {@link ReservedPorts#reason} */
+    /** @param reason the result of {@link ReservedPorts#reason} */
     void reserve(Optional<Obstacle> reason) {
         reserved = reason;
     }
@@ -162,7 +179,10 @@ final class PortUsage {
         return isInUse() && kind == use;
     }
 
-    /** Where HTTP is decrypted, passthrough needs the same kind of port. */
+    /**
+     * Returns the highest-priority application that requests the given use of the port. On a port that terminates TLS,
+     * a request for TLS passthrough counts as a request for HTTP, because both use the same listener.
+     */
     private @Nullable Claimant firstOf(Route.Kind kind, Map<Route.Kind, Claimant> firsts) {
         Claimant first = firsts.get(kind);
         if (!policy.tls().terminates(number) || kind.takesWholePort()) {
@@ -176,9 +196,9 @@ final class PortUsage {
     }
 
     /**
-     * Decides whether a host is decrypted or passed on.
+     * Decides whether TLS is terminated or passed through for a host.
      *
-     * @param claims all claims on the host in order of priority, other ports included
+     * @param claims all claims on the host in order of priority, including claims on other ports
      */
     void settle(String host, List<RouteClaim> claims) {
         RouteClaim passthrough = ClaimTable.first(claims, number, Route.Kind.PASSTHROUGH);
@@ -255,14 +275,14 @@ final class PortUsage {
         return true;
     }
 
-    /** The application that gets all that arrives at the port, if one does. */
+    /** Returns the application that receives all traffic on this port, if any. */
     Optional<String> wholeHolder() {
         return use.takesWholePort() && !isWithheld(use)
                 ? Optional.ofNullable(holder).map(Claimant::application)
                 : Optional.empty();
     }
 
-    /** Whether the listener speaks TLS, either to decrypt or to read the requested name. */
+    /** Returns whether the listener handles TLS, either to terminate it or to read the server name. */
     boolean speaksTls() {
         return use == Route.Kind.PASSTHROUGH || decrypts();
     }
@@ -271,7 +291,7 @@ final class PortUsage {
         return use == Route.Kind.HTTP && policy.tls().terminates(number);
     }
 
-    /** Whether the port forwards what arrives for a host in this way. */
+    /** Returns whether this port forwards a host's traffic as the given kind of route. */
     boolean forwards(Route.Kind kind, String host) {
         return !isWithheld(kind)
                 && kind
@@ -282,9 +302,10 @@ final class PortUsage {
     }
 
     /**
-     * Why the port does not forward what a claim asks for.
+     * Returns the reason why a requested route cannot be served on this port, such as the port being used for another
+     * protocol.
      *
-     * @param claims all claims on the host in order of priority
+     * @param claims all routes requested on the host, in order of priority
      */
     Obstacle obstacle(RouteClaim claim, String host, List<RouteClaim> claims) {
         if (isWithheld(claim.kind())) {

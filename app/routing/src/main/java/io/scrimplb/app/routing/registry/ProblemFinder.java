@@ -27,14 +27,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the problems that a person has to fix, and remembers when each one was first seen. */
 final class ProblemFinder {
-    /** Problems reported at once. Members cause them, so there has to be a limit. */
+    /** Maximum number of problems reported. A limit is needed because members can cause any number of problems. */
     static final int MAX_PROBLEMS = 1_000;
-    /** Problems reported of one member, so that none fills the list. */
+    /** Maximum number of problems per member, so that a single member cannot fill the list. */
     static final int MAX_PROBLEMS_PER_MEMBER = 20;
-    /** The same for all applications of one tenant. */
+    /** Maximum number of problems for all applications of one tenant. */
     static final int MAX_PROBLEMS_PER_TENANT = 50;
 
-    /** The UDP ports of DNS, portmap, NTP, SNMP, LDAP, SSDP and memcached, which answer short questions at length (CISA TA14-017A). */
+    /**
+     * The UDP ports of DNS, portmap, NTP, SNMP, LDAP, SSDP and memcached, which can be abused for amplification attacks
+     * (CISA TA14-017A).
+     */
     private static final Set<Integer> AMPLIFIERS = Set.of(53, 111, 123, 161, 389, 1900, 11211);
 
     private final Map<String, RegisteredApplication> applications;
@@ -51,7 +54,7 @@ final class ProblemFinder {
         this.now = now;
     }
 
-    /** Returns the problems of a plan. Those that are also in {@code previous} keep their date. */
+    /** Returns the problems of a plan. Problems that are also in {@code previous} keep their timestamp. */
     List<Problem> find(
             RouteAssignment assignment,
             List<ApplicationPlanner.Planned> planned,
@@ -72,7 +75,8 @@ final class ProblemFinder {
             }
         }
         if (previous.stream().map(problem -> problem.withSince(now)).toList().equals(List.copyOf(found))) {
-            // Matching problems by identity renders their messages, which most changes do not need.
+            // Fast path for an unchanged list. The general path below has to render each problem's message to match old
+            // and new problems.
             return previous;
         }
         Problems dated = new Problems();
@@ -94,29 +98,31 @@ final class ProblemFinder {
         return List.copyOf(findings);
     }
 
-    /** What members offer and do not get, by handle. The lines are sent to the members. */
+    /** Returns the rejection messages to send to each member, by handle. */
     Map<String, Set<Problem>> bySource() {
         return bySource;
     }
 
     /**
-     * A problem and the source that is told about it.
+     * A problem, together with the source (such as a backend) to notify about it.
      *
-     * @param source the handle of the source that can fix the problem, or null if there is no single such source
+     * @param source the handle of the source that can fix the problem, or null if no single source can
      */
     record Finding(Problem problem, @Nullable String source) {
         Finding(Problem problem) {
             this(problem, null);
         }
 
-        /** Addresses a problem to the source whose settings apply to an application. */
+        /**
+         * Creates a finding about an application's settings. It is reported to the source that supplied those settings.
+         */
         static Finding ofSettings(Problem problem, RegisteredApplication application) {
             return new Finding(
                     problem, application.decisiveOffer().map(Offer::source).orElse(null));
         }
     }
 
-    /** Renders problems for the source that has caused them, one line each. */
+    /** Formats each problem as one line. The lines are sent to the source that caused the problems. */
     static List<String> lines(Collection<Problem> problems) {
         return problems.stream()
                 .map(problem -> problem.object() + ": " + problem.details())
@@ -133,7 +139,10 @@ final class ProblemFinder {
         }
     }
 
-    /** Whether operators see one more problem of this tenant. Its members are always told. */
+    /**
+     * Counts a finding toward its tenant's limit and returns whether to show it to operators. The tenant's members are
+     * notified either way.
+     */
     private boolean isShown(Finding finding) {
         Subject subject = finding.problem().subject();
         RegisteredApplication application = applications.get(subject.name());
@@ -148,17 +157,23 @@ final class ProblemFinder {
         return tenant.isEmpty() || shownByTenant.merge(tenant, 1, Integer::sum) <= MAX_PROBLEMS_PER_TENANT;
     }
 
-    /** @return false if the member has too many problems already; there is no limit for the operator's own file */
+    /**
+     * @return false if the line is a duplicate or the member has reached its problem limit; static backends have no
+     *     limit
+     */
     private boolean tell(String source, Problem problem) {
         Set<Problem> ofSource = bySource.computeIfAbsent(source, member -> new LinkedHashSet<>());
         return (ofSource.size() < MAX_PROBLEMS_PER_MEMBER || source.equals(Offer.STATIC)) && ofSource.add(problem);
     }
 
     /**
-     * Raw TCP ports without {@code allow}, whose clients reach the application from its own machine, and UDP ports without it that amplify. A child reports those of its own
-     * backends.
+     * Reports risky ports that have no {@code allow} filter. Backends of a child load balancer are skipped, because the
+     * child reports them itself.
      *
-     * <p>A backend on this machine that has a tunnel but is reached directly counts as local too.
+     * <p>A UDP port is risky if it can be abused for amplification attacks.
+     *
+     * <p>A raw TCP port is risky if remote clients look like local users to the application. This affects backends
+     * configured for a tunnel, including those on this machine, which bypass the tunnel.
      */
     static List<Finding> openPorts(ProxySpec spec, Map<String, RegisteredApplication> applications, Sources sources) {
         List<Finding> findings = new ArrayList<>();
@@ -199,7 +214,7 @@ final class ProblemFinder {
                         || offer.endpoints().stream().anyMatch(at -> AMPLIFIERS.contains(at.getPort())));
     }
 
-    /** Offers that are not in use. */
+    /** Reports each source that announces this application but is left out of it, and gives the reason. */
     private static List<Finding> leftOut(RegisteredApplication application) {
         ApplicationProtocol protocol = application.protocol();
         List<Finding> findings = new ArrayList<>();
@@ -223,7 +238,10 @@ final class ProblemFinder {
         return findings;
     }
 
-    /** Explains why an offer may not replace a protected one, and with which command the operator can admit it. */
+    /**
+     * Explains why an offer is kept out of a protected application. The problem also names the command that admits the
+     * offer.
+     */
     private static Problem keptOut(RegisteredApplication application, Offer offer) {
         RegistryProblem reason = application
                 .newerProtection(offer)
@@ -232,7 +250,8 @@ final class ProblemFinder {
                         : RegistryProblem.CONTAINER_SEEMS_OLDER)
                 .orElse(RegistryProblem.PROTECTION_DIFFERS);
         ApplicationVersion version = offer.terms().version();
-        // No promotion overrules the filters of a static backend.
+        // Suggest promoting the version only if that would help. It would not if the current filters come from a static
+        // backend, because those take precedence over any version.
         boolean promotable = application.decisiveOffer().filter(Offer::isStatic).isEmpty()
                 && !version.equals(ApplicationVersion.NONE)
                 && application.plan().keepsWaiting(version);
@@ -242,7 +261,10 @@ final class ProblemFinder {
         return problem.withCause(reason.about(application.name(), offer.source()));
     }
 
-    /** An application whose versions are all rolled back, or wait for one that only other load balancers reach. */
+    /**
+     * Reports an application if none of its versions may serve. Each version has either been rolled back or is on
+     * standby. A version stays on standby if the active version is reachable only from other load balancers.
+     */
     private static Optional<Finding> unserved(RegisteredApplication application) {
         RolloutPlan plan = application.plan();
         if (!plan.isBlocked()) {
@@ -252,7 +274,7 @@ final class ProblemFinder {
                 application.name(), plan.versions().get(0).sentence())));
     }
 
-    /** Offers with other settings than those in force. */
+    /** Reports each source that announces different settings from those in effect for the application. */
     private static List<Finding> overruled(RegisteredApplication application) {
         Optional<Offer> decisive = application.decisiveOffer();
         if (decisive.isEmpty()) {
@@ -286,20 +308,27 @@ final class ProblemFinder {
         return findings;
     }
 
-    /** Names the endpoint of an offer after its source, which may offer several containers or addresses. */
+    /**
+     * Returns the endpoint's name in parentheses, or an empty string if it has no name. Messages append this to the
+     * source's name, because one source may offer several containers or addresses.
+     */
     private static String endpointSuffix(Offer offer) {
         String endpoint = offer.terms().endpointName();
         return endpoint.isEmpty() ? "" : " (" + endpoint + ")";
     }
 
-    /** Reports the backends that have left without saying goodbye and whose applications nobody else offers. */
+    /**
+     * Reports backends that left without announcing their shutdown. A backend is skipped if other sources still offer
+     * its applications.
+     */
     static void findMissingBackends(Sources sources, ApplicationTable applications, List<Finding> findings) {
         Set<InetSocketAddress> needed = applications.neededEndpoints();
         Set<String> neededSources = applications.neededSources();
         for (MemberSource known : sources.away()) {
-            // A load balancer that is gone is listed as such.
+            // A missing load balancer is reported separately.
             if (known.away().missing() && known.isBackend() && neededSources.contains(known.handle())) {
-                // A tenant chooses its name, and must not pass for another machine.
+                // Show a tenant's backend by its handle, not its name. A tenant chooses the name itself, and could use
+                // it to impersonate another machine.
                 String name = known.isTrusted() ? known.name() : known.handle();
                 ApplicationTable.Endpoints endpoints = applications.endpoints(known.handle());
                 List<InetSocketAddress> checked =
@@ -315,7 +344,11 @@ final class ProblemFinder {
         }
     }
 
-    /** Settings for a plain name that only tenants use may be meant to protect one of them. */
+    /**
+     * Reports operator settings that seem to be meant for a tenant's application but do not apply to it. For example,
+     * the operator configures {@code blog}, but only the tenant's {@code blog@example.com} exists. The settings then
+     * have no effect, and the tenant's application may be unprotected.
+     */
     static void findUnusedSettings(SharedConfig shared, ApplicationTable applications, List<Finding> findings) {
         if (shared.applications().isEmpty()) {
             return;
@@ -332,7 +365,13 @@ final class ProblemFinder {
         }
     }
 
-    /** A drain or a maintenance also makes a document, but does not take the place of filters. */
+    /**
+     * Returns whether the operator has configured a tenant's application under its qualified name, such as {@code
+     * blog@example.com}.
+     *
+     * <p>If the plain name ({@code blog}) has filters, the qualified name must have filters too. An entry that only
+     * records a drain or maintenance does not provide the protection that the operator intended.
+     */
     private static boolean hasOwnSettings(SharedConfig shared, String qualified, String plain) {
         return shared.application(plain).settings().hasFilters()
                 ? shared.application(qualified).settings().hasFilters()

@@ -13,14 +13,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows which endpoints of away backends accept connections. It says which ones to try and keeps the outcome; the caller
- * connects. Not thread-safe.
+ * Tracks which endpoints of absent backends accept connections. This class schedules the checks and stores their
+ * results, while the caller makes the connections. Not thread-safe.
  */
 final class ReachabilityChecks {
-    /** Time between two checks of an endpoint. A dead one is noticed that late. */
+    /** Interval between checks of an endpoint, and therefore the delay in detecting a dead endpoint. */
     static final Duration INTERVAL = Duration.ofSeconds(2);
 
-    /** Endpoints checked at once; the others follow after {@link #INTERVAL}. */
+    /** Maximum number of endpoints per batch. The next batch follows after {@link #INTERVAL}. */
     static final int MAX_AT_ONCE = 200;
 
     private static final class Check {
@@ -28,7 +28,10 @@ final class ReachabilityChecks {
         private @Nullable Uptime startedAt;
         private @Nullable Uptime unreachableSince;
 
-        /** An endpoint that is not needed is checked only once. */
+        /**
+         * Returns whether the endpoint still has to be probed. An endpoint that no application depends on is probed
+         * only once.
+         */
         private boolean isOpen() {
             return needed || startedAt == null;
         }
@@ -39,7 +42,7 @@ final class ReachabilityChecks {
     }
 
     private final Map<InetSocketAddress, Check> checks = new LinkedHashMap<>();
-    /** No check is due before this time, because the last batch was full. */
+    /** The earliest time for the next batch of checks. Enforces a pause after a batch of the maximum size. */
     private Uptime resumeAt = Uptime.START;
 
     /** Adds an endpoint that is checked at least once. */
@@ -48,10 +51,11 @@ final class ReachabilityChecks {
     }
 
     /**
-     * Replaces the set of endpoints.
+     * Updates the set of endpoints to check. An endpoint that is in neither of the given sets is dropped once it has
+     * had its first check.
      *
-     * @param away endpoints of all away backends; what is known of others is forgotten after their first check
-     * @param needed endpoints that get requests if they are reachable; checked all the time
+     * @param away the endpoints of all absent backends
+     * @param needed the endpoints to check repeatedly, because they receive requests as long as they are reachable
      */
     void follow(Set<InetSocketAddress> away, Set<InetSocketAddress> needed, Uptime now) {
         needed.forEach(this::add);
@@ -62,14 +66,15 @@ final class ReachabilityChecks {
         checks.forEach((endpoint, check) -> {
             boolean neededNow = needed.contains(endpoint);
             if (neededNow && !check.needed && check.unreachableSince != null) {
-                // It was not checked in the meantime.
+                // An application depends on this endpoint again. Count its downtime from now, because the endpoint was
+                // not probed in the meantime.
                 check.unreachableSince = now;
             }
             check.needed = neededNow;
         });
     }
 
-    /** Endpoints to check now. */
+    /** Returns the endpoints to check now, and marks their checks as started. */
     List<InetSocketAddress> due(Uptime now) {
         if (now.isBefore(resumeAt)) {
             return List.of();
@@ -88,7 +93,7 @@ final class ReachabilityChecks {
         return due;
     }
 
-    /** When {@link #due} returns the next endpoint. */
+    /** Returns when the next check is due. */
     Optional<Uptime> deadline() {
         return checks.values().stream()
                 .filter(Check::isOpen)
@@ -98,9 +103,9 @@ final class ReachabilityChecks {
     }
 
     /**
-     * Takes the outcome of a check.
+     * Records the result of a check.
      *
-     * @return whether it differs from the one before
+     * @return whether the endpoint's reachability changed
      */
     boolean checked(InetSocketAddress endpoint, boolean reachable, Uptime now) {
         Check check = checks.get(endpoint);

@@ -21,9 +21,14 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The routes of the port that redirects to https. It serves applications with {@code plain-http}, and those that ask for this port if it is
- * in {@code plain-ports}. It also gets all other routes of the https port, so that a request is served in clear text only if no other
- * application would get it by https. Those routes serve the requests that a trusted proxy got by https. Used for one spec.
+ * Derives the routes of the port that redirects HTTP to HTTPS. An instance is used for a single spec.
+ *
+ * <p>Applications with {@code plain-http} are served on this port without a redirect. So are applications that request
+ * it as their listen port, if it is listed in {@code plain-ports}.
+ *
+ * <p>All other HTTPS routes are copied to this port too. Otherwise, an unencrypted application at {@code /} would
+ * receive the requests meant for an HTTPS-only application at {@code /admin}. The copies also serve requests that a
+ * trusted proxy received over HTTPS.
  */
 final class RedirectPortRoutes {
 
@@ -35,12 +40,12 @@ final class RedirectPortRoutes {
     private final Map<String, RegisteredApplication> applications;
     private final List<Finding> findings;
 
-    /** The routes so far, and the paths that they have on each host. */
+    /** The routes derived so far. {@code taken} holds the paths that they occupy on each host. */
     private final List<RouteSpec> routes = new ArrayList<>();
 
     private final Map<String, Set<String>> taken = new HashMap<>();
 
-    /** @param findings gets the applications whose {@code plain-http} does not hold */
+    /** @param findings receives a finding for each {@code plain-http} setting that cannot be honoured */
     RedirectPortRoutes(
             RegistryPolicy policy,
             RouteAssignment assignment,
@@ -53,7 +58,7 @@ final class RedirectPortRoutes {
         this.findings = findings;
     }
 
-    /** Empty if no port redirects, or if it redirects every request. */
+    /** Returns the routes, or an empty list if there is no redirect port or it redirects every request. */
     List<RouteSpec> derive() {
         int port = tls.redirectPort().orElse(-1);
         Set<String> wanted = wanted(tls.redirects(port));
@@ -74,7 +79,7 @@ final class RedirectPortRoutes {
         return routes;
     }
 
-    /** Adds the paths of a route that no earlier one has. */
+    /** Adds a route, omitting paths that earlier routes already occupy. */
     private void add(int port, RouteSpec route, boolean plain) {
         Set<String> ofHost = taken.computeIfAbsent(route.host(), host -> new HashSet<>());
         List<String> free =
@@ -85,7 +90,10 @@ final class RedirectPortRoutes {
         }
     }
 
-    /** The applications at the https port that have {@code plain-http}. Reports those for which it has no effect. */
+    /**
+     * Returns the applications on the HTTPS port that set {@code plain-http}, and reports applications for which the
+     * setting has no effect.
+     */
     private Set<String> wanted(boolean redirects) {
         Set<String> wanted = new TreeSet<>();
         Set<String> elsewhere = new TreeSet<>();
@@ -98,7 +106,8 @@ final class RedirectPortRoutes {
             }
         });
         elsewhere.removeAll(wanted);
-        // A default is not meant for those that cannot have it.
+        // Report applications that ask for plain-http but cannot get it. Skip the report if plain-http is the default
+        // for all applications, because a default only applies where possible.
         if (!asks(Optional.of(policy.claims().defaults().settings().filters()))) {
 
             elsewhere.forEach(name -> report(
@@ -113,7 +122,7 @@ final class RedirectPortRoutes {
         return filters.isPresent() && filters.get().contains(PlainHttp.WANTED);
     }
 
-    /** The hosts on which each of these applications is served in clear text. */
+    /** Returns the hosts on which each of the given applications is served without TLS. */
     private Map<String, Set<String>> exemptHosts(Set<String> wanted, int port) {
         Map<String, Set<String>> exempt = new TreeMap<>();
         for (RouteSpec route : at(tls.httpsPort())) {
@@ -147,14 +156,20 @@ final class RedirectPortRoutes {
         return exempt;
     }
 
-    /** What the operator sets for a tenant's application needs no permission. */
+    /**
+     * Returns whether {@code plain-http} was set by a tenant. If the operator sets it for a tenant's application, no
+     * permission is needed.
+     */
     private boolean isWishOfTenant(String name) {
         return rights(name).anyMatch(rights -> !rights.unlimited())
                 && !asks(
                         policy.claims().defaults().of(name, null, refusal -> {}).map(ApplicationSettings::filters));
     }
 
-    /** Of those whose settings hold for an application, or did until they left. */
+    /**
+     * Returns the rights of the source that determines an application's settings. If the application has no source
+     * left, returns the rights of the tenants that used to offer it.
+     */
     private Stream<Claims> rights(String name) {
         RegisteredApplication application = application(name);
         return application
@@ -163,7 +178,10 @@ final class RedirectPortRoutes {
                 .orElseGet(() -> application.limitedRemembered().stream().map(RouteClaim.Request::rights));
     }
 
-    /** The owners of the applications on each host. A wildcard also has those of the hosts whose other paths come to it. */
+    /**
+     * Returns the owners of the applications on each host. If requests for some paths of a host can fall through to a
+     * wildcard host, that host's owners are also listed under the wildcard.
+     */
     private Map<String, Set<String>> owners() {
         Set<String> complete = new HashSet<>(passedOn());
         at(tls.httpsPort()).stream()
@@ -192,7 +210,7 @@ final class RedirectPortRoutes {
         return sets.computeIfAbsent(key, absent -> new HashSet<>());
     }
 
-    /** The hosts whose TLS connections the https port does not decrypt. */
+    /** Returns the hosts that use TLS passthrough on the HTTPS port. */
     private List<String> passedOn() {
         String listener = Integer.toString(tls.httpsPort());
         return assignment.passthroughs().stream()

@@ -29,56 +29,65 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All offers with the same {@linkplain ApplicationNames name}. The application has the endpoints of all of them, and the routes of those whose versions serve. If offers differ
- * in protocol, the one in use stays while anybody offers it, and the others wait. {@link TokenSharing} decides which tenants
- * take part, and {@link FilterHolders} whose filters apply.
+ * Combines all offers with the same {@linkplain ApplicationNames name}. The application has the endpoints of all
+ * offers, and the routes of the offers whose versions are serving. If offers differ in protocol, the current protocol
+ * is kept as long as any source offers it, and the other offers wait. {@link TokenSharing} decides which tenants may
+ * take part, and {@link FilterHolders} decides which filters apply.
  *
  * <p>When the last member stops offering the application, its claims are remembered for a while.
  *
- * <p>An application never changes once it has been returned to a caller: every change is made on a copy. Plans therefore
- * share their unchanged applications, and recognise them by identity.
+ * <p>An instance is never modified after it has been returned to a caller; every change is made on a copy. Plans can
+ * therefore share unchanged applications and compare them by identity.
  */
 final class RegisteredApplication implements Cloneable {
     /**
-     * What a change of an application needs from the plan that is being made.
+     * The state needed to change an application while the next plan is being built.
      *
-     * @param claims receives the application's new claims
-     * @param unreachable the endpoints of away backends that refuse connections
+     * @param claims receives the application's new route claims
+     * @param unreachable the endpoints that belong to absent backends and refuse connections
      */
     record Context(ClaimTable claims, Set<InetSocketAddress> unreachable, Uptime now) {}
 
     private final String name;
 
-    /** By source, in the order of the first offer; a changed offer keeps its place. */
+    /** The offers by source, in order of arrival. An updated offer keeps its position. */
     private Map<String, Offer> offers = Map.of();
 
     private RetainedOffers retained = RetainedOffers.NONE;
-    /** The routes that the application asks for now, remembered ones included. */
+    /** The routes that the application currently claims, including remembered routes. */
     private Set<RouteClaim.Request> requests = Set.of();
-    /** Sources that do not take part because of their join tokens. */
+    /** Sources that are excluded because their join tokens lack the necessary rights. */
     private Set<String> excluded = Set.of();
 
-    /** Identifies the offers that must not take the place of a protected one. */
+    /**
+     * Identifies the competing definitions that must not take over this application when its protected endpoints stop.
+     */
     private Rivals rivals = Rivals.NONE;
 
     /**
-     * Offers whose definition was a rival until a source that was serving the application switched to it, which makes
-     * it a new definition. They stay in this list until {@link ClosedPaths} has recorded the change and calls
-     * {@link #withRivals}.
+     * Offers that are admitted although their definition used to be excluded. This happens when a source that was
+     * serving the application switches to that definition, which counts as a deliberate change by the owner. The offers
+     * stay in this list until {@link ClosedPaths} has recorded the change and calls {@link #withRivals}.
      */
     private List<Offer> adopted = List.of();
 
     private @Nullable ApplicationProtocol protocol;
     private RolloutPlan plan = RolloutPlan.NONE;
 
-    /** Whether an offer has changed since the current plan was made, if that plan splits requests between versions. */
+    /**
+     * True if the current rollout plan splits requests between versions and an offer has changed since the plan was
+     * made.
+     */
     private boolean planIsOutdated;
 
     private RolloutState decisions = RolloutState.UNKNOWN;
     private FilterHolders holders = FilterHolders.NONE;
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
-    /** When the remembered requests lost their last endpoint; null without such requests. */
+    /**
+     * Routes are remembered for a while after they lose their last endpoint. This is the time of that loss, or null if
+     * no routes are remembered.
+     */
     private @Nullable Uptime rememberedSince;
 
     /** The versions for which {@link #plan} was made; null if the offers have changed since. */
@@ -110,7 +119,8 @@ final class RegisteredApplication implements Cloneable {
                 && offers.size() == 1
                 && !isLeftover()
                 && plan.split().groups().isEmpty()) {
-            // A backend repeats all its applications when one of them changes.
+            // Unchanged offers are common, because a backend re-announces all its applications when any of them
+            // changes.
             return this;
         }
         RegisteredApplication next = copy();
@@ -125,7 +135,10 @@ final class RegisteredApplication implements Cloneable {
         return next.settle(context);
     }
 
-    /** Saves memory: most offers of an application have the same routes. */
+    /**
+     * Reuses an equal route set from another offer. This saves memory, because most offers of an application have the
+     * same routes.
+     */
     private Offer sharingRoutes(Offer offer) {
         for (Offer other : offers.values()) {
             if (other.routes().equals(offer.routes())) {
@@ -136,9 +149,10 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Removes the offer of a source, if there is one.
+     * Removes a source's offer, if there is one. A deliberate removal of the last offer also releases the application's
+     * routes immediately. An offer kept for an absent source prevents that release.
      *
-     * @param onPurpose then its routes are free at once, unless somebody else offers it or is only away
+     * @param onPurpose whether the removal is deliberate
      */
     RegisteredApplication withoutOffer(String source, boolean onPurpose, Context context) {
         Offer gone = offers.get(source);
@@ -150,7 +164,7 @@ final class RegisteredApplication implements Cloneable {
         next.offers.remove(source);
         next.settle(context);
         if (onPurpose && !next.hasOffers()) {
-            // A tenant does not free what is remembered of others.
+            // Release the routes. If the removed offer was a tenant's, release only that tenant's own routes.
             next.withdraw(
                     request -> gone.rights().unlimited() || request.rights().equals(gone.rights()), context);
         }
@@ -177,45 +191,54 @@ final class RegisteredApplication implements Cloneable {
                 : this;
     }
 
-    /** Drops the retained offers of tenants but keeps their claims, because they are about to be submitted again. */
+    /**
+     * Drops the offers kept from tenants' absent backends, without releasing their routes. The caller is about to
+     * submit those offers again.
+     */
     RegisteredApplication withoutRetainedTenants() {
         RegisteredApplication next = copy();
         next.retained = retained.without(offer -> !offer.rights().unlimited());
         return next;
     }
 
-    /** Replaces the retained offers, and decides again which of them are in use. */
+    /** Replaces the offers kept from absent backends, and recomputes which of those offers receive requests. */
     RegisteredApplication withRetained(RetainedOffers others, Context context) {
         RegisteredApplication next = copy();
         next.retained = others;
         return next.settle(context);
     }
 
-    /** Forgets remembered requests, and retained offers unless one is in use. */
+    /**
+     * Releases the routes that are still reserved although their endpoints are gone. Also drops the offers of absent
+     * backends, provided that none of them still receives requests.
+     */
     RegisteredApplication withoutRemembered(Context context) {
         RegisteredApplication next = copy();
         next.withdraw(request -> request.rank().remembered(), context);
         return next.withRetained(retained.inUse().isEmpty() ? RetainedOffers.NONE : retained, context);
     }
 
-    /** Forgets what is remembered of members with join tokens. */
+    /** Drops the routes and offers that were kept for absent tenants. A tenant is a member with a join token. */
     RegisteredApplication withoutRememberedTenants(Context context) {
         RegisteredApplication next = withoutRetainedTenants();
         next.withdraw(request -> request.rank() == Claimant.Rank.LIMITED_REMEMBERED, context);
         return next.settle(context);
     }
 
-    /** Returns whether any source offers the application, even one that is away. */
+    /** Returns whether any source offers the application. Offers kept for absent backends count too. */
     boolean hasOffers() {
         return !offers.isEmpty() || !retained.isEmpty();
     }
 
-    /** Returns whether it has retained offers or remembered routes, so that time and reachability affect it. */
+    /**
+     * Returns whether the application still has endpoints or routes from backends that have left. Only such
+     * applications need expiry and reachability checks.
+     */
     boolean isLeftover() {
         return !retained.isEmpty() || rememberedSince != null;
     }
 
-    /** Heap that it takes. */
+    /** Returns the application's estimated heap usage in bytes. */
     long bytes(ApplicationCost cost) {
         return isOnlyRemembered()
                 ? rememberedBytes(cost)
@@ -225,7 +248,10 @@ final class RegisteredApplication implements Cloneable {
                                 .sum();
     }
 
-    /** Heap that it takes while it is only remembered. */
+    /**
+     * Returns the estimated heap usage in bytes when the application has no endpoints left and only its routes and
+     * settings are kept.
+     */
     long rememberedBytes(ApplicationCost cost) {
         return cost.application()
                 + cost.endpoint()
@@ -235,24 +261,24 @@ final class RegisteredApplication implements Cloneable {
                         .sum();
     }
 
-    /** Whether it is remembered, and nothing serves it. */
+    /** Returns whether the application has remembered routes but no source that serves it. */
     boolean isOnlyRemembered() {
         return rememberedSince != null && offers.isEmpty() && retained.inUse().isEmpty();
     }
 
-    /** Remembered requests of members with join tokens. */
+    /** Returns the remembered route requests of members with join tokens. */
     List<RouteClaim.Request> limitedRemembered() {
         return requests.stream()
                 .filter(request -> request.rank() == Claimant.Rank.LIMITED_REMEMBERED)
                 .toList();
     }
 
-    /** Whether the operator or a member with the cluster secret claims routes for it, or did until lately. */
+    /** Returns whether any current or remembered claim comes from the operator or a member with the cluster secret. */
     boolean isTrusted() {
         return requests.stream().anyMatch(request -> !request.rank().limited());
     }
 
-    /** Whose quotas it uses, as in {@link Claims#tenant}. */
+    /** Returns the tenant whose quotas the application uses; see {@link Claims#tenant}. */
     String tenant() {
         Stream<Claims> rights = requests.isEmpty()
                 ? offers.values().stream().map(Offer::rights)
@@ -260,7 +286,7 @@ final class RegisteredApplication implements Cloneable {
         return rights.map(Claims::tenant).min(Comparator.naturalOrder()).orElse("");
     }
 
-    /** The valid path prefixes that it asks for, in order. */
+    /** Returns the valid path prefixes that the application claims, in sorted order. */
     List<String> paths() {
         return requests.stream()
                 .flatMap(request -> request.routes().paths().stream())
@@ -284,12 +310,17 @@ final class RegisteredApplication implements Cloneable {
         return protocol;
     }
 
-    /** Returns when its routes will have been remembered for the given time, or empty if none are remembered. */
+    /**
+     * Returns when the remembered routes expire, or empty if there are none. Routes are remembered after they lose
+     * their last endpoint.
+     *
+     * @param time how long routes are remembered
+     */
     Optional<Uptime> rememberedUntil(Duration time) {
         return rememberedSince == null ? Optional.empty() : Optional.of(rememberedSince.plus(time));
     }
 
-    /** Whether nothing is offered and nothing is remembered. */
+    /** Returns whether the application has neither offers nor remembered routes. */
     boolean isGone() {
         return offers.isEmpty() && requests.isEmpty();
     }
@@ -298,13 +329,14 @@ final class RegisteredApplication implements Cloneable {
         return retained;
     }
 
-    /** Whether the endpoints and routes of an offer count. */
+    /** Returns whether an offer contributes its endpoints and routes to the application. */
     boolean isInUse(Offer offer) {
         return speaksTheProtocol(offer) && !isExcluded(offer) && !isKeptOut(offer);
     }
 
     /**
-     * Sets the rivals that {@link ClosedPaths} has recorded for this application's name. Their offers get no requests.
+     * Sets the competing definitions that {@link ClosedPaths} has barred from serving this application. Offers with
+     * those definitions get no requests.
      */
     RegisteredApplication withRivals(Rivals recorded, Context context) {
         if (recorded.equals(rivals) && adopted.isEmpty()) {
@@ -320,14 +352,18 @@ final class RegisteredApplication implements Cloneable {
         return rivals.keepsOut(offer);
     }
 
-    /** Returns the protection that was last in force, if it keeps the offer out because the offer's container is older. */
+    /**
+     * Returns the record of the newer container that keeps this offer from serving, if any. An offer can be excluded
+     * because its container is older than the one whose filters last protected the application.
+     */
     Optional<ContainerProtection> newerProtection(Offer offer) {
         return rivals.newerThan(offer);
     }
 
     /**
-     * Returns whether the application has no usable offer, but has a rival of the same owner that {@code scrimp remove}
-     * would admit.
+     * Returns whether the application is down until the operator runs {@code scrimp remove}. This happens when the
+     * accepted offers can no longer serve, and their owner's replacement is excluded for having different filters. The
+     * command discards the old filters, so that the replacement can serve.
      */
     boolean waitsForRemoval() {
         return availableOffers().stream().noneMatch(Offer::answers)
@@ -335,8 +371,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns {@code known} without the rivals that have become obsolete through a change of the offers or an
-     * operator's decision.
+     * Returns {@code known} without the exclusions that no longer apply, either because the offers have changed or
+     * because an operator has selected the excluded version.
      */
     Rivals withoutSettled(Rivals known) {
         if (known.isEmpty()) {
@@ -347,7 +383,12 @@ final class RegisteredApplication implements Cloneable {
         return adopted.stream().reduce(open, Rivals::without, Rivals::and);
     }
 
-    /** Records the containers that have the filters of the decisive offer, if that offer serves. */
+    /**
+     * Returns a copy of {@code known} that records which containers have the same filters as {@code decisive}. Nothing
+     * is recorded while a rollout holds back the version of {@code decisive}.
+     *
+     * @param decisive the offer that determines the application's settings
+     */
     Rivals withContainersInForce(Rivals known, Offer decisive) {
         List<Offer.Container> containers = entries(allOffers()).stream()
                 .filter(entry ->
@@ -360,20 +401,24 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns {@code known} plus the entries that must not take over when the decisive offer, whose filters are in
-     * force, disappears. These are the entries with different filters and the same or an earlier version.
+     * Returns {@code known} plus the endpoints that must not take over if {@code decisive} disappears. An endpoint is
+     * added if its filters differ from those of {@code decisive} and its version is the same or earlier.
      *
-     * <p>A later version counts as a new definition, and is added only if it has been replaced. An entry with the same
-     * version is not added if it belongs to a {@linkplain FilterHolders holder} that is away, because the decisive
-     * offer only stands in for that holder.
+     * <p>A later version counts as a deliberate change. It is added only if a rollout has already replaced it.
+     *
+     * <p>There is one exception for endpoints with the same version. If an absent backend {@linkplain FilterHolders
+     * provided the filters} before, its endpoint is not added. In that case, {@code decisive} is only serving until the
+     * backend returns.
+     *
+     * @param decisive the offer whose filters protect the application
      */
     Rivals withLeftOut(Rivals known, Offer decisive) {
         Rivals next = known;
         for (Offer entry : entries(allOffers().stream().filter(this::isInUse).toList())) {
             ApplicationVersion version = entry.terms().version();
             int age = decisive.terms().version().compareTo(version);
-            // If both versions are held back, as after a restart, it is not yet known which of them protects the
-            // application.
+            // Do not treat either version as outdated while the rollout holds back both, as it does after a restart. It
+            // is not yet known which of them will supply the application's filters.
             boolean undecided = isHeldBack(decisive) && isHeldBack(entry);
             boolean outdated = age == 0
                     ? offers.containsKey(entry.source()) || holders.isStranger(entry)
@@ -388,7 +433,10 @@ final class RegisteredApplication implements Cloneable {
         return next;
     }
 
-    /** Returns whether the application has a container, or several endpoints or sources, counting backends that are away. */
+    /**
+     * Returns whether conflicting definitions of this application are possible. That is the case if it runs in a
+     * container or has several endpoints or sources, including absent backends.
+     */
     boolean mayHaveRivals() {
         List<Offer> entries = entries(allOffers());
         return entries.size() > 1
@@ -403,7 +451,7 @@ final class RegisteredApplication implements Cloneable {
         return among.stream().flatMap(offer -> offer.byEndpoint().stream()).toList();
     }
 
-    /** Whether an offer does not take part because of its join token. */
+    /** Returns whether an offer is excluded because of its join token. */
     boolean isExcluded(Offer offer) {
         return excluded.contains(offer.source());
     }
@@ -416,7 +464,10 @@ final class RegisteredApplication implements Cloneable {
         return offers.values().stream().filter(this::isInUse).toList();
     }
 
-    /** Offers whose endpoints get requests: the {@link #availableOffers} that have the filters in force. */
+    /**
+     * Returns the offers whose endpoints receive requests. An offer from {@link #availableOffers} is included if its
+     * filters match those in effect for the application.
+     */
     List<Offer> servingOffers() {
         List<Offer> serving = availableOffers();
         if (serving.size() > 1) {
@@ -425,7 +476,10 @@ final class RegisteredApplication implements Cloneable {
         return serving;
     }
 
-    /** Tells whether an offer has the filters in force, on at least one of its entries. */
+    /**
+     * Returns a predicate that accepts an offer if at least one of its endpoints has the filters in effect for the
+     * application.
+     */
     Predicate<Offer> admission() {
         return admission(decisiveOffer());
     }
@@ -435,8 +489,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the offers in use followed by the retained offers, split by endpoint. Rivals are excluded, but offers
-     * with different filters are not.
+     * Returns one offer per usable endpoint, first from present members and then from absent backends. Offers that
+     * {@code rivals} already excludes are omitted. This method does not compare filters itself, so a returned offer may
+     * have different filters than the application.
      */
     private List<Offer> availableOffers() {
         List<Offer> serving = new ArrayList<>();
@@ -449,15 +504,16 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the offer whose settings apply to the whole application. It is one of the {@link #candidates} that have
-     * the filters in force, preferably one with the current version.
+     * Returns the offer whose settings apply to the whole application. It is chosen from {@link #candidates}, and its
+     * filters must match those currently in effect. An offer of the current version is preferred.
      */
     Optional<Offer> decisiveOffer() {
         return decisiveAmong(candidates());
     }
 
     /**
-     * Chooses the decisive offer. As a side effect, the candidates with different filters are removed from the list.
+     * Chooses the offer that determines the application's settings. As a side effect, candidates whose filters differ
+     * from the chosen offer's filters are removed from the list.
      */
     private Optional<Offer> decisiveAmong(List<Offer> candidates) {
         if (candidates.size() > 1) {
@@ -467,15 +523,16 @@ final class RegisteredApplication implements Cloneable {
                 .or(() -> first(candidates, offer -> true));
     }
 
-    /** The offers that may decide the settings. */
+    /** Returns the offers that are eligible to determine the application's settings. */
     private List<Offer> candidates() {
         List<Offer> trusted = mostTrusted();
         if (trusted.stream().anyMatch(Offer::answers)) {
-            // Such as that of a stopped container.
+            // Ignore offers that cannot serve, such as the offer of a stopped container.
             trusted.removeIf(offer -> !offer.answers());
         }
         if (!trusted.stream().allMatch(Offer::isChild)) {
-            // Children announce no filters, which may protect the other endpoints.
+            // Ignore the offers of child load balancers. They announce no filters, so taking the application's settings
+            // from them could leave the other endpoints unprotected.
             trusted.removeIf(Offer::isChild);
         }
         if (plan.versions().size() > 1 && !trusted.stream().allMatch(this::isHeldBack)) {
@@ -489,7 +546,7 @@ final class RegisteredApplication implements Cloneable {
                 .allMatch(entry -> plan.holdsBack(entry.terms().version()));
     }
 
-    /** Whether a source is away or has no running endpoint, but has not given up the application. */
+    /** Returns whether a source is away or has no running endpoint, but has not withdrawn the application. */
     private boolean mayReturn(String source) {
         Offer offer = offers.get(source);
         return offer != null
@@ -499,12 +556,12 @@ final class RegisteredApplication implements Cloneable {
                                 .noneMatch(away -> away.source().equals(source));
     }
 
-    /** The filters in force; empty without an offer. */
+    /** Returns the effective filters, or empty if there is no offer. */
     Optional<List<FilterSpec>> filters() {
         return decisiveOffer().map(Offer::filters);
     }
 
-    /** The filters with which it was served last. They still apply while it has no endpoint. */
+    /** Returns the filters with which the application was last served. They still apply while it has no endpoint. */
     Optional<List<FilterSpec>> lastFilters() {
         return Optional.ofNullable(lastFilters);
     }
@@ -525,14 +582,16 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Decides what its versions do. Each brings the settings for its own roll-out, unless others are trusted more.
+     * Returns the application with an updated rollout plan. A version uses its own rollout settings only if it comes
+     * from one of the application's most trusted sources. Other versions use the settings of those sources.
      *
-     * @param settled as in {@link Rollouts#plan}
+     * @param settled see {@link Rollouts#plan}
      */
     RegisteredApplication withVersionsPlanned(Rollouts rollouts, boolean settled, Instant now, Context context) {
         RegisteredApplication next = copy();
         next.planVersions(rollouts, settled, now, context);
-        // The list of versions is replaced whenever the application is settled again.
+        // Keep this instance if nothing changed. Comparing the version lists by identity is enough, because every call
+        // of settle() replaces the list.
         return next.plannedVersions == plannedVersions && next.decisions.equals(decisions) ? this : next;
     }
 
@@ -550,8 +609,8 @@ final class RegisteredApplication implements Cloneable {
         }
         List<OfferedVersion> versions = plannedVersions == null ? offeredVersions() : plannedVersions;
         plan = rollouts.plan(name, versions, settled, now);
-        // The plan decides whose routes count, and whether present members replace those that are away. If these are
-        // needed again, their versions change the plan once more.
+        // Recompute the routes and endpoints, because they depend on the rollout plan. This may bring an absent backend
+        // back into use and thus change the available versions. If so, plan the rollout a second time.
         if (!plan.equals(before) || !retained.isEmpty() || planIsOutdated) {
             planIsOutdated = false;
             settle(context);
@@ -589,7 +648,7 @@ final class RegisteredApplication implements Cloneable {
         return offer.terms().settings().map(ApplicationSettings::rollout).orElse(RolloutSettings.DEFAULT);
     }
 
-    /** What its versions do, as of the last {@link #planVersions}. */
+    /** Returns the rollout plan computed by the latest call to {@link #planVersions}. */
     RolloutPlan plan() {
         return plan;
     }
@@ -598,11 +657,15 @@ final class RegisteredApplication implements Cloneable {
         return offers.stream().filter(condition).findFirst();
     }
 
-    /** Brings protocol, participants and claims in line with the offers. */
+    /**
+     * Recomputes the state that depends on the offers: the application's protocol, which sources take part, and which
+     * routes it claims.
+     */
     private RegisteredApplication settle(Context context) {
         plannedVersions = null;
         if (offers.size() == 1) {
-            // Most applications have a single offer, and this map needs a fraction of the memory.
+            // Most applications have a single offer. An immutable map stores it in much less memory than a
+            // LinkedHashMap.
             offers = Map.copyOf(offers);
         }
         boolean trusted = offers.values().stream()
@@ -632,7 +695,8 @@ final class RegisteredApplication implements Cloneable {
                 .filter(admitted.and(offer -> !isKeptOut(offer)))
                 .toList());
         if (present.isEmpty() && away.isEmpty() && !inUse.isEmpty()) {
-            // All versions wait. Clients get 503 on the routes that it had.
+            // The rollout does not let any version serve yet. Keep the previous routes, so that requests still match
+            // this application and get a 503.
             remembered(rank -> true).stream()
                     .filter(request ->
                             inUse.stream().allMatch(offer -> request.routes().isAllowedBy(offer.rights())))
@@ -644,7 +708,7 @@ final class RegisteredApplication implements Cloneable {
             }
         }
         for (Offer offer : away) {
-            // It still serves, so its routes are not free.
+            // The absent backend is still serving, so its routes remain actively claimed.
             next.removeIf(request ->
                     request.rights().equals(offer.rights()) && request.routes().equals(offer.routes()));
             next.add(offer.request());
@@ -662,9 +726,11 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the offers whose routes are claimed. A version that is waiting claims no routes, because their requests
-     * would go to another version or be taken from other applications. While the plan is outdated, existing claims are
-     * kept, because the application would otherwise lose its priority over another one that wants the same route.
+     * Returns the offers whose routes should be requested. The routes of a version that is waiting for its rollout are
+     * omitted, because their traffic would go to another version or be taken from other applications.
+     *
+     * <p>While the rollout plan is outdated, routes that are already requested are kept. Dropping a route even briefly
+     * could hand it to another application that is waiting for it.
      */
     private List<Offer> serving(List<Offer> among) {
         return plan.split().groups().isEmpty()
@@ -677,7 +743,10 @@ final class RegisteredApplication implements Cloneable {
                         .toList();
     }
 
-    /** The present requests of some ranks, as requests without an endpoint. */
+    /**
+     * Returns copies of the current route requests that {@code ranks} selects. Each copy has the lower rank that
+     * applies once an application has no endpoints left.
+     */
     private Set<RouteClaim.Request> remembered(Predicate<Claimant.Rank> ranks) {
         Set<RouteClaim.Request> remembered = new LinkedHashSet<>();
         for (RouteClaim.Request request : requests) {
@@ -706,7 +775,10 @@ final class RegisteredApplication implements Cloneable {
         }
     }
 
-    /** The operator's protocol, else one of trusted members, else any; the present one if it is among them. */
+    /**
+     * Chooses the application's protocol. Static backends take precedence, then trusted members, then all other
+     * sources. Within a group, the current protocol is preferred.
+     */
     private Optional<ApplicationProtocol> nextProtocol() {
         return first(offers.values(), offer -> offer.usable() && offer.isStatic())
                 .map(Offer::protocol)

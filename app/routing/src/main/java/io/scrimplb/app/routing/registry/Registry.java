@@ -35,21 +35,24 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns events into changes of the {@link Sources} and the policy, passes them to the {@link Planner}, and holds the current
- * {@link Plan}. It never blocks. Only the control thread may use it.
+ * Converts events to changes of the {@link Sources} and the policy, passes them to the {@link Planner}, and holds the
+ * current {@link Plan}. It never blocks and may be used only on the control thread.
  *
- * <p>Methods that take a change return whether the desired state or the problems may have changed. Time has effects only in
- * {@link #expire()}, which has to be called after {@link #timeUntilDeadline()}.
+ * <p>Mutating methods return whether the desired state or the problems may have changed. Timeouts are processed only in
+ * {@link #expire()}, which must be called once {@link #timeUntilDeadline()} has elapsed.
  */
 public final class Registry {
     /**
-     * How long members with join tokens wait after the first view, unless all backends have announced their applications
-     * earlier. A load balancer that has just started remembers nobody, so the first member would get what belongs to others. If
-     * the first view has no backend, the others may still come one by one, and the whole time has to pass.
+     * How long tenants (members with join tokens) must wait for their routes after the first cluster view. A newly
+     * started load balancer does not know who owns which routes, so the first tenant to announce could take another
+     * owner's routes.
+     *
+     * <p>The wait normally ends early once all backends have announced their applications. If the first view had no
+     * backends, the full time applies, because backends may still be joining.
      */
     static final Duration LIMITED_WAIT = Duration.ofSeconds(5);
 
-    /** What holds for this load balancer as the source of its own applications. */
+    /** The rights and address that apply to this load balancer's own applications. */
     public static final MemberFacts OWN = new MemberFacts(Claims.UNLIMITED, IpLiteral.parse("127.0.0.1"));
 
     /** Time between two reads of the network interfaces. */
@@ -76,10 +79,10 @@ public final class Registry {
     private boolean leasesRestored;
     private boolean viewed;
     private boolean backendsInFirstView;
-    /** When members with join tokens stop waiting; empty once they have. */
+    /** When the startup delay for members with join tokens ends, or empty if no delay is active. */
     private Optional<Uptime> limitedWaitEnd = Optional.empty();
 
-    /** @param applicationHeapBytes heap that announced applications may take */
+    /** @param applicationHeapBytes the heap budget for announced applications */
     public Registry(RegistryPolicy policy, Clock clock, TlsMaterial material, long applicationHeapBytes) {
         this(
                 policy,
@@ -129,19 +132,20 @@ public final class Registry {
     }
 
     /**
-     * The effects of a view.
+     * The result of applying a cluster view.
      *
      * @param changed whether the desired state or the problems may have changed
-     * @param members joins, leaves and suspicions in order
+     * @param members the joins, leaves and suspicions, in that order
      */
     public record ViewOutcome(boolean changed, List<MemberChange> members) {}
 
-    /** Takes a new view of the cluster. */
+    /** Applies a new cluster view. */
     public ViewOutcome view(ClusterView view) {
         boolean firstView = !viewed;
         viewed = true;
         Uptime now = now().uptime();
-        // The backends of an earlier run show who owns which names, so nobody has to wait.
+        // At startup, make tenants wait for their routes until it is clear who owns which route. Skip the wait if state
+        // was restored from the previous run, because that state shows the owners.
         if (firstView && !leasesRestored && sources().away().isEmpty()) {
             limitedWaitEnd = Optional.of(now.plus(LIMITED_WAIT));
             backendsInFirstView = view.members().stream().anyMatch(member -> member.role() == Role.BACKEND);
@@ -153,9 +157,10 @@ public final class Registry {
     }
 
     /**
-     * Takes a member's announcement. Ignored if the member is not in the view, or has announced something newer.
+     * Applies a member's announcement. It is ignored if the member is unknown or has already sent a newer announcement.
      *
-     * @param facts what the member's connection proves; applications that exceed its rights are refused and reported
+     * @param facts the facts verified from the member's connection; applications that exceed its rights are rejected
+     *     and reported
      */
     public boolean announced(Member member, Announcement announcement, MemberFacts facts) {
         MemberSource known = sources().find(member);
@@ -169,9 +174,9 @@ public final class Registry {
     }
 
     /**
-     * Prepares for an announcement of this load balancer itself, which may come before the first view.
+     * Registers this load balancer as a source, so that it can announce applications before the first cluster view.
      *
-     * @param ports those of its directories and sockets
+     * @param ports the ports of its directories and sockets
      */
     public boolean self(Member self, Set<Integer> ports) {
         return update(sources().withSelf(self))
@@ -179,9 +184,10 @@ public final class Registry {
     }
 
     /**
-     * What happens to an application of a member, or would happen if it announced or removed it. Empty if the member has announced nothing yet.
+     * Reports how a member's application is routed, or what would happen if the member added or removed it. Returns
+     * empty if the member has not sent an announcement yet.
      *
-     * @param isOpen whether the listener of a port is bound
+     * @param isOpen tests whether the listener of a port is bound
      */
     public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
         MemberSource known = sources().find(member);
@@ -196,7 +202,10 @@ public final class Registry {
                 : Optional.of(placements.of(known, facts, inquiry, isOpen));
     }
 
-    /** Returns the facts of a member that may ask questions: one that is present and has a valid credential. */
+    /**
+     * Returns the verified rights and address of a member. Returns null if the member is unknown, is absent or has no
+     * valid credential.
+     */
     private @Nullable MemberFacts provenBy(@Nullable MemberSource known) {
         return known == null || known.isAway() || isRevoked(known) ? null : known.self() ? OWN : known.facts();
     }
@@ -207,10 +216,11 @@ public final class Registry {
     }
 
     /**
-     * The entries that reopen the paths of an application which a member removes. They take effect with {@link #mergeClosedPaths}.
+     * Prepares to reopen an application's closed paths when a member removes the application. Pass the returned records
+     * to {@link #mergeClosedPaths} to apply the change.
      *
-     * @param application as in {@link Inquiry.Question#REOPENING}
-     * @return empty if the member has announced nothing yet
+     * @param application see {@link Inquiry.Question#REOPENING}
+     * @return the records, or empty if the member has not sent an announcement yet
      */
     public Optional<List<ClosedPath>> removals(Member member, Application application) {
         MemberSource known = sources().find(member);
@@ -230,7 +240,8 @@ public final class Registry {
                         name -> byName && applications.waitsForRemoval(name),
                         clock.instant()));
         if (!byName) {
-            // A member that removes its own endpoint does not speak for the backends that are only away.
+            // The member is removing only its own endpoint. Do not unblock protected paths that belong to another
+            // owner, or to an application that an absent backend still offers.
             removals.removeIf(entry -> !entry.rights().equals(rights)
                     || Optional.ofNullable(applications.applications().get(entry.name()))
                             .filter(shared -> !shared.retained().isEmpty())
@@ -248,37 +259,44 @@ public final class Registry {
     }
 
     /**
-     * Records the protected paths of the backends of an earlier run, without serving them. For the first start after an upgrade from a
-     * version that kept no closed paths. Call it after {@link #policy} and before the first announcement.
+     * Records the protected paths of saved backends without serving them. This is needed on the first start after
+     * upgrading from a version that did not store closed paths. Must be called after {@link #policy} and before the
+     * first announcement.
      */
     public void closePathsOf(List<SavedBackend> backends) {
         backends.forEach(currentPlanner().intake()::closePathsOf);
         record(true);
     }
 
-    /** All entries, for the next run of this process and for the parents in a tree. */
+    /** Returns all closed path entries, for saving to disk and for announcing to parent load balancers. */
     public List<ClosedPath> closedPaths() {
         return applications().closed().all();
     }
 
-    /** The entries that another load balancer cannot learn from the members that are present. */
+    /**
+     * Returns the {@code ClosedPath} records to send to other load balancers. Omits the records that they can derive
+     * from the current cluster members.
+     */
     public List<ClosedPath> closedPathsToShare() {
         return applications().closed().toShare();
     }
 
-    /** @param listener runs during a change after which {@link #closedPaths} or {@link #closedPathsToShare} may differ */
+    /** @param listener called during any change that may affect {@link #closedPaths} or {@link #closedPathsToShare} */
     public void onClosedPathsChanged(Runnable listener) {
         closedPathsListener = listener;
     }
 
-    /** Replaces the {@linkplain Application#closed routes} of the static backends whose documents cannot be read. */
+    /**
+     * Sets the routes that must stay {@linkplain Application#closed blocked} because the configuration of their static
+     * backend cannot be read. Replaces the previous list.
+     */
     public boolean unreadableStaticApplications(List<Application> closed) {
         Source.Configuration before = sources().configuration();
         return update(
                 sources().with(new Source.Configuration(before.backends(), before.complete(), List.copyOf(closed))));
     }
 
-    /** What it would do to announce an application without a backend process. Changes nothing. */
+    /** Predicts the effects of adding a leased endpoint, without adding it. */
     public Effects effectsOf(LeasedEndpoint application) {
         return Placements.needsPreview(application, planner.intake(), applications())
                 ? new Placements(plan(), now()).ofLease(application)
@@ -291,8 +309,9 @@ public final class Registry {
     }
 
     /**
-     * Adds such applications of an earlier run of this process. Call it before the first view. That run knew who owns which
-     * names, so nobody has to wait.
+     * Restores the leased applications of a previous run. Must be called before the first cluster view. Tenants
+     * normally wait for their routes after startup. Restored leases already show who owns the routes, so that wait is
+     * skipped.
      */
     public void restoreLeased(List<LeasedEndpoint> applications) {
         applications.forEach(this::leased);
@@ -300,20 +319,20 @@ public final class Registry {
     }
 
     /**
-     * Removes such an application. Its endpoint gets no more requests.
+     * Removes a leased endpoint, which then receives no more requests.
      *
-     * @param deleted whether somebody ended it on purpose. Otherwise its routes are remembered for a while
+     * @param deleted whether the lease was ended explicitly. If not, its routes are remembered for a while
      */
     public boolean leaseEnded(String id, boolean deleted) {
         return sources().get(id) instanceof Source.Lease && update(sources().without(id, deleted));
     }
 
     /**
-     * Removes what was announced with a credential that no longer counts, and keeps it out from now on. Only its
-     * {@link ClosedPaths} stay.
+     * Removes everything that was announced with a credential that is no longer valid, and rejects such announcements
+     * from now on. Only the {@link ClosedPaths} remain.
      *
-     * @param check whether a credential counts. Call this again when its answers have changed
-     * @return the endpoints that were removed, unless somebody else offers them too
+     * @param check tests whether a credential is valid. Call this method again whenever its results change
+     * @return the removed endpoints that no other source offers
      */
     public Set<InetSocketAddress> admitOnly(Predicate<MemberFacts> check) {
         admitted = check;
@@ -335,25 +354,25 @@ public final class Registry {
         return update(planner.policy().with(new TokenDomains(domains)));
     }
 
-    /** Replaces the applications of the load balancer's own configuration file. Those that are missing were removed on purpose. */
+    /** Replaces the static backends. Backends missing from the list are treated as deliberately removed. */
     public boolean staticApplications(List<StaticBackend> fromFile) {
         return staticApplications(fromFile, true);
     }
 
-    /** @param complete false if some may be missing by accident */
+    /** @param complete false if backends may be missing from the list unintentionally */
     public boolean staticApplications(List<StaticBackend> fromFile, boolean complete) {
         return update(sources().withStaticBackends(fromFile, complete));
     }
 
     /**
-     * Replaces the operator's policy and checks all offers against it if that can matter. The retention stays as it was at the start, and
-     * forbidden endpoints stay forbidden.
+     * Replaces the operator's policy and revalidates the offers that it may affect. The retention settings keep their
+     * startup values, and forbidden endpoints stay forbidden.
      */
     public boolean policy(RegistryPolicy next) {
         return update(planner.policy().with(next));
     }
 
-    /** What the versions of applications do. Call {@link #rolloutsChanged} after a change of their status. */
+    /** Returns the rollout state of all applications. Call {@link #rolloutsChanged} after modifying it. */
     public Rollouts rollouts() {
         return rollouts;
     }
@@ -365,19 +384,23 @@ public final class Registry {
     /** Replaces the certificates of TLS listeners. */
     public boolean material(TlsMaterial next) {
         update(planner.policy().with(next));
-        // Even equal material may supply a renewed self-signed certificate.
+        // Always report a change. Even if the new TlsMaterial equals the old one, its self-signed certificate may have
+        // been renewed.
         return record(true);
     }
 
     /**
-     * Adds backends that an earlier run of this process knew. Call it before the first view. Their applications are served
-     * until the cluster says otherwise.
+     * Restores the backends saved by a previous run. Must be called before the first cluster view. Their applications
+     * are served until the cluster provides newer information.
      */
     public void restore(List<SavedBackend> backends) {
         addAway(backends, false);
     }
 
-    /** Away backends whose endpoints serve here. A load balancer that joins cannot find them by itself. */
+    /**
+     * Returns the absent backends whose endpoints are still in use. A newly joined load balancer cannot discover these
+     * backends on its own.
+     */
     public List<SavedBackend> awayInUse() {
         if (sources().away().isEmpty()) {
             return List.of();
@@ -390,14 +413,18 @@ public final class Registry {
         return sources().away().stream()
                 .filter(known -> inUse.contains(known.handle()))
                 .flatMap(known -> known.saved(now).stream())
-                // With auto, only this load balancer has proved the direct way. From elsewhere it may cross the
-                // Internet.
+                // Do not tell other load balancers about backends that can use a tunnel. They would connect directly,
+                // possibly across the Internet. Tunnel mode auto has only verified that the path from this load
+                // balancer is private.
                 .filter(saved -> saved.announcement().tunnel() == TunnelMode.OFF)
                 .map(Registry::forOtherHosts)
                 .toList();
     }
 
-    /** A connection over loopback proves nothing elsewhere. There it would make the loopback endpoints of the backend valid. */
+    /**
+     * Removes a backend's loopback source address before the backend is sent to other load balancers. A peer would
+     * otherwise conclude that the backend runs on the peer's own host, and would accept its loopback endpoints.
+     */
     private static SavedBackend forOtherHosts(SavedBackend saved) {
         boolean onlyHere =
                 saved.facts().address().filter(InetAddress::isLoopbackAddress).isPresent()
@@ -408,9 +435,13 @@ public final class Registry {
                 : saved;
     }
 
-    /** Adds those of another load balancer's {@link #awayInUse} that are not known here. */
+    /**
+     * Adds the absent backends that another load balancer has reported; see {@link #awayInUse}. Backends that are
+     * already known here are skipped.
+     */
     public boolean adopt(List<SavedBackend> backends) {
-        // Counting from now would let load balancers keep a backend for each other indefinitely.
+        // Count each backend's retention period from when it was last seen, not from now. Otherwise, load balancers
+        // could keep a dead backend forever by sending it back and forth.
         return addAway(backends, true);
     }
 
@@ -428,19 +459,24 @@ public final class Registry {
         return update(next);
     }
 
-    /** The backends that the next run of this process should {@linkplain #restore know}. */
+    /** Returns the backends to save so that the next run can {@linkplain #restore restore} them. */
     public List<SavedBackend> backendsToSave() {
         Moment now = plan().time();
         return sources()
                 .members()
-                // The next run would take what they ask for as theirs.
+                // Tenants' routes are withheld for a while after startup. Do not save tenants' backends during that
+                // time, or the next run would immediately serve routes that were never granted.
                 .filter(known -> known.isTrusted() || limitedWaitEnd.isEmpty())
                 .sorted(Comparator.comparingInt(this::turnInNextRun))
                 .flatMap(known -> known.saved(now).stream())
                 .toList();
     }
 
-    /** Of members with tokens, the first to ask for a name gets it. So those that surely have what they ask for come first. */
+    /**
+     * Returns a member's position in the order in which backends are restored after a restart. The first tenant to
+     * request a route gets it. To preserve the current assignment, tenants that got all their routes are restored
+     * before other tenants.
+     */
     private int turnInNextRun(MemberSource known) {
         if (known.isTrusted()) {
             return 0;
@@ -448,7 +484,7 @@ public final class Registry {
         return known.isAway() ? 2 : plan().refusalsOf(known).isEmpty() ? 1 : 3;
     }
 
-    /** Drops away backends and remembered applications whose time is over, and rereads the addresses of this host. */
+    /** Removes absent backends and remembered applications that have expired, and refreshes this host's addresses. */
     public boolean expire() {
         boolean changed = record(currentPlanner().expire() | (limitedWaitEnd.isPresent() && !limitedMembersWait()));
         Moment now = now();
@@ -467,22 +503,25 @@ public final class Registry {
                 .map(deadline -> deadline.sinceStart().minus(now().uptime().sinceStart()));
     }
 
-    /** Endpoints of away backends that the caller should try to connect to now. Pass the outcome to {@link #checked}. */
+    /**
+     * Returns the endpoints of absent backends that the caller should probe now. Pass each result to {@link #checked}.
+     */
     public List<InetSocketAddress> endpointsToCheck() {
         return reachability.due(now().uptime());
     }
 
-    /** Takes the outcome of a check. */
+    /** Records the result of a reachability check. */
     public boolean checked(InetSocketAddress endpoint, boolean reachable) {
         if (!reachability.checked(endpoint, reachable, now().uptime())) {
             return false;
         }
-        // Even an endpoint that is not needed now may be needed in a preview.
+        // Invalidate the plan even if no application currently uses this endpoint. Previews start from the plan, and a
+        // previewed change may bring the endpoint back into use.
         plan = null;
         return currentPlanner().applications().setUnreachable(reachability.unreachable());
     }
 
-    /** The names that members have in the spec, by member id. Away members are included. */
+    /** Returns the names used for members in the spec, by member ID. Absent members are included. */
     public Map<String, String> handles() {
         return sources()
                 .members()
@@ -494,38 +533,43 @@ public final class Registry {
         return sources().members().collect(Collectors.toMap(Source::handle, MemberSource::name));
     }
 
-    /** Number of applications, remembered ones included. */
+    /** Returns the number of applications, including remembered applications. */
     public int applicationCount() {
         return applications().applications().size();
     }
 
-    /** Estimated heap of all applications, static and remembered ones included. Half is added for their history and announcements. */
+    /**
+     * Returns the estimated heap usage of all applications, including static and remembered applications. The estimate
+     * adds 50% for traffic history and announcements.
+     */
     public long heapBytes() {
         return plan().heapBytes() * 3 / 2;
     }
 
-    /** The desired state of the proxy. Its revision grows only if anything else in it changes. */
+    /** Returns the desired state of the proxy. Its revision increases only when its content changes. */
     public ProxySpec spec() {
         return plan().spec();
     }
 
     /**
-     * Host names that are decrypted here and may have a certificate ordered. Wildcards are included, except {@code *}. Names
-     * beyond the quota of members with join tokens are not. Each has the rights of its owner.
+     * Returns the hosts for which a certificate may be ordered, each mapped to its owner's rights. Only hosts whose TLS
+     * is terminated here qualify. Wildcards other than {@code *} are included. Members with join tokens have a quota of
+     * names, and names beyond it are excluded.
      */
     public Map<String, Claims> certificateHosts() {
         return plan().certificateHosts();
     }
 
-    /** What the spec serves, for the parents in a tree. */
+    /** Returns the upstreams that the spec serves, for announcing to parent load balancers. */
     public List<ExportedUpstream> served() {
         return plan().served();
     }
 
     /**
-     * What backends offer and do not get, to be sent to them.
+     * Returns the rejection messages to send to the backends.
      *
-     * @return lines by member id for each backend with an announcement; an empty list if it gets everything
+     * @return the messages by member ID for every backend that has sent an announcement; the list is empty if nothing
+     *     was rejected
      */
     public Map<String, List<String>> refusals() {
         return sources().present().stream()
@@ -539,14 +583,17 @@ public final class Registry {
     }
 
     /**
-     * Whether every other member has announced its applications. One that never does keeps this false, so
-     * callers that wait for it need a timeout.
+     * Returns whether all other members have announced their applications. A member may never do so, so callers that
+     * wait for this condition need a timeout.
      */
     public boolean settled() {
         return viewed && sources().isSettled();
     }
 
-    /** Never true again once it was false. */
+    /**
+     * Returns whether the startup delay for members with join tokens is still active. Once it has ended, it never
+     * restarts.
+     */
     private boolean limitedMembersWait() {
         boolean allAnnounced = backendsInFirstView && settled();
         if (limitedWaitEnd.isPresent() && (allAnnounced || now().hasReached(limitedWaitEnd.get()))) {
@@ -581,14 +628,14 @@ public final class Registry {
 
     private boolean update(Sources sources, PlanPolicy policy) {
         Plan before = plan;
-        // If the planner fails halfway, the plan has to count as outdated.
+        // Clear the cached plan during the call, so that it is recomputed if the planner throws halfway.
         plan = null;
         boolean changed = planner.advance(sources, policy, now());
         plan = before;
         return record(changed);
     }
 
-    /** Returns the planner after telling it the time. */
+    /** Returns the planner after advancing it to the current time. */
     private Planner currentPlanner() {
         update(sources());
         return planner;

@@ -14,12 +14,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Everything that the operator decides about the registry.
+ * All operator settings that affect the registry.
  *
- * @param forbiddenEndpoints addresses that members must not announce, such as the admin address of this load balancer; a
- *     wildcard stands for every address of this host
- * @param shared what operators decided about endpoints, members and maintenance. Its settings count only if {@link
- *     ClaimPolicy#defaults} contain them
+ * <p>Application settings are read from {@link ClaimPolicy#defaults}. Putting them only in {@code shared} has no
+ * effect.
+ *
+ * @param forbiddenEndpoints addresses that members must not announce, such as this load balancer's admin address; a
+ *     wildcard matches every address of this host
+ * @param shared the operators' overrides for endpoints, members and maintenance
  */
 public record RegistryPolicy(
         ClaimPolicy claims,
@@ -31,13 +33,16 @@ public record RegistryPolicy(
         forbiddenEndpoints = Set.copyOf(forbiddenEndpoints);
     }
 
-    /** A policy to which operators added nothing. */
+    /** Creates a policy with an empty shared configuration. */
     public RegistryPolicy(
             ClaimPolicy claims, Retention retention, Forwarding forwarding, Set<InetSocketAddress> forbiddenEndpoints) {
         this(claims, retention, forwarding, forbiddenEndpoints, SharedConfig.EMPTY);
     }
 
-    /** The applications that may get other offers with the other policy, if the same is announced. Empty if that may be any. */
+    /**
+     * Returns the names of the applications that the other policy may validate differently. An empty {@code Optional}
+     * means that every application may be affected.
+     */
     Optional<Set<String>> judgesOtherwise(RegistryPolicy other) {
         return claims.equals(other.claims.with(claims.defaults()))
                         && forbiddenEndpoints.equals(other.forbiddenEndpoints)
@@ -45,7 +50,10 @@ public record RegistryPolicy(
                 : Optional.empty();
     }
 
-    /** Returns the applications whose upstreams may differ under the other policy, or empty if all of them may. */
+    /**
+     * Returns the names of the applications whose upstreams may change under the other policy. An empty {@code
+     * Optional} means that every application may be affected.
+     */
     Optional<Set<String>> differences(RegistryPolicy other) {
         Optional<Set<String>> judged = judgesOtherwise(other);
         if (judged.isEmpty() || !forwarding.equals(other.forwarding)) {
@@ -57,16 +65,15 @@ public record RegistryPolicy(
     }
 
     /**
-     * How long applications and backends are kept after they left.
+     * How long applications and backends are kept after they have left.
      *
-     * @param rememberFor how long an application without endpoints keeps its routes and answers 503 instead of 404, and how
-     *     long an unreachable away backend is kept
-     * @param away how long the endpoints of a vanished backend may serve while they are reachable and nobody else offers the
-     *     application
-     * @param restart the same for a backend that said goodbye; long enough for a restart
+     * @param rememberFor how long an application keeps its routes after losing all endpoints. Clients get 503 instead
+     *     of 404 during this time. An absent backend is also kept this long after it becomes unreachable
+     * @param away how long a backend's endpoints stay in use after it leaves unexpectedly. This applies only while they
+     *     are reachable and no other source offers the application
+     * @param restart used instead of {@code away} if the backend announced its shutdown; long enough for a restart
      */
     public record Retention(Duration rememberFor, Duration away, Duration restart) {
-        /** 10 minutes, a day and a minute. */
         public static Retention defaults() {
             return new Retention(Duration.ofMinutes(10), Duration.ofDays(1), Duration.ofMinutes(1));
         }
@@ -78,13 +85,13 @@ public record RegistryPolicy(
     }
 
     /**
-     * Settings for the traffic of all applications.
+     * Traffic settings that apply to all applications.
      *
-     * @param listenAddress address of all listeners, such as {@code 0.0.0.0}
-     * @param trustedProxies networks in CIDR form whose forwarding headers are believed
-     * @param identityProxies networks in CIDR form whose identity headers are believed
-     * @param tenantMaximum limit for the timeouts that tenants set for their applications
-     * @param nameServer where the load balancer answers DNS queries, by UDP and TCP
+     * @param listenAddress the address of all listeners, such as {@code 0.0.0.0}
+     * @param trustedProxies CIDR ranges whose forwarding headers are trusted
+     * @param identityProxies CIDR ranges whose identity headers are trusted
+     * @param tenantMaximum the upper limit for timeouts that tenants set for their applications
+     * @param nameServer the address at which the load balancer answers DNS queries over UDP and TCP
      */
     public record Forwarding(
             InetAddress listenAddress,
@@ -101,7 +108,7 @@ public record RegistryPolicy(
             logins = List.copyOf(logins);
         }
 
-        /** The identity headers of all logins, and the proxies that may send identity headers. */
+        /** Returns the identity headers of all logins, and the proxies that are allowed to send identity headers. */
         IdentitySpec identity() {
             return new IdentitySpec(
                     logins.stream()
@@ -111,7 +118,7 @@ public record RegistryPolicy(
                     identityProxies);
         }
 
-        /** Tenants can only shorten timeouts. */
+        /** Creates settings under which tenants can shorten timeouts but not extend them. */
         public Forwarding(
                 InetAddress listenAddress, LimitSpec limits, TimeoutSpec timeouts, List<String> trustedProxies) {
             this(

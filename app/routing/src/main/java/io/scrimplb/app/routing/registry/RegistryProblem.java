@@ -9,9 +9,13 @@ import io.scrimplb.app.core.process.Subject;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The problems that the {@link Planner} finds, most of which explain why a source does not get what it offers. */
+/**
+ * The problems that the {@link Planner} finds. Most of them explain why an application is not served as it was
+ * announced.
+ */
 public enum RegistryProblem implements ProblemCode {
-    // The address of an endpoint. The first two codes have one of the others as their cause.
+    // Problems with an endpoint's address. ADDRESS_REFUSED and ENDPOINT_ADDRESS_REFUSED report the refusal. The other
+    // codes in this group give its cause.
     ADDRESS_REFUSED(
             leftOut("The endpoint on {source} is left out.", "Check {setting} and application-port on that machine.")),
     ENDPOINT_ADDRESS_REFUSED(leftOut(
@@ -43,7 +47,7 @@ public enum RegistryProblem implements ProblemCode {
                     + " of its directories or sockets.",
             "")),
 
-    // The definition of an application.
+    // Errors in an application's definition.
     STATIC_ADDRESS_UNRESOLVED(leftOut(
             "The host {host} in static-backends could not be resolved, so that endpoint is left out.",
             "Correct the address, or check the name server.")),
@@ -115,7 +119,7 @@ public enum RegistryProblem implements ProblemCode {
             "{source} is left out, because it would create a loop ({path} > here).",
             "Remove the setting parents from one of these load balancers.")),
 
-    // Limits.
+    // Invalid names and exceeded limits.
     APPLICATION_NAME_INVALID(ofMember(
             "The application with the invalid name '{application}' is left out.",
             "Use up to 64 letters, digits, dots, underscores and hyphens.")),
@@ -146,7 +150,7 @@ public enum RegistryProblem implements ProblemCode {
             "No certificate is ordered for {domain}, because members with join tokens have too many names.",
             "Give them separate tokens, or configure a certificate file.")),
 
-    // Offers of one application that disagree.
+    // Conflicts between sources that offer the same application.
     ENDPOINT_PROTOCOLS_DIFFER(leftOut(
             "{source} offers the application with several protocols, and only {protocol} is used.",
             "Give all its endpoints the same protocol.")),
@@ -179,7 +183,8 @@ public enum RegistryProblem implements ProblemCode {
             "No version may serve, so clients get 503: {state}.",
             "Start a version that may serve, or promote one.")),
 
-    // Protection. The first two codes have one of the next three as their cause.
+    // Problems with the filters that protect an application. A PROTECTED_UNTIL_* problem is caused by
+    // PROTECTION_DIFFERS, CONTAINER_IS_OLDER or CONTAINER_SEEMS_OLDER.
     PROTECTED_UNTIL_PROMOTED(
             leftOut("", "To put the filters of this version in force, run 'scrimp promote {name} {version}'.")),
     PROTECTED_UNTIL_REMOVED(leftOut("", "If the protected backends are gone for good, run 'scrimp remove {name}'.")),
@@ -256,7 +261,7 @@ public enum RegistryProblem implements ProblemCode {
                     + " application, so clients are redirected to https.",
             "Give the application its own domain.")),
 
-    // Claims that lose against something else; see Obstacle.
+    // Reasons why a requested route is not granted; see Obstacle.
     ROUTE_TAKEN(lostClaim("application {holder} claimed it first.", "Give one of them another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
             "it is kept for the protected application {holder}.",
@@ -290,7 +295,7 @@ public enum RegistryProblem implements ProblemCode {
     PORT_NEEDED_FOR_HTTP3(
             lostClaim("application {holder} has the UDP port, which HTTP/3 would need.", "Use another listen-port.")),
 
-    // Answers to scrimp add.
+    // Reasons why 'scrimp add' refuses an application.
     ADD_NAME_TAKEN(notAdded(
             "There is another application named {name}.",
             "Choose another name, or use the same domains and paths to share its requests.")),
@@ -304,7 +309,7 @@ public enum RegistryProblem implements ProblemCode {
             "Change one of the two ports.")),
     ADD_PORT_NOT_OPEN(notAdded("The load balancer cannot open port {port}.", "Choose another port with @PORT.")),
 
-    // Backends and listeners.
+    // Problems with backends and listeners.
     BACKEND_MISSING(warning(
                     "backend",
                     "The backend on {name} is gone",
@@ -342,9 +347,11 @@ public enum RegistryProblem implements ProblemCode {
             warning("listener", "HTTPS is off", "Port {port} is served in clear text.", "Remove it from plain-ports."));
 
     /**
-     * Why a claim is lost. All routes that an application loses for the same reason are reported as one problem.
+     * The reason why an application is denied a route. All routes that are denied for the same reason are reported as
+     * one problem.
      *
-     * @param details the arguments of the code, except for the first one, which names the routes
+     * @param details the problem's arguments from the second onward. The first argument is the list of routes, and is
+     *     added later
      */
     record Obstacle(RegistryProblem code, List<Object> details) {
         Problem toProblem(String application, String routes) {
@@ -397,7 +404,10 @@ public enum RegistryProblem implements ProblemCode {
         return error(Subject.APPLICATION, "{name} cannot be added", message, hint);
     }
 
-    /** The message of such a problem comes from its cause. */
+    /**
+     * Defines a problem about an application whose paths stay closed. The definition has no message, because the
+     * problem's cause supplies it.
+     */
     private static Definition closed(String remedy) {
         String hint = remedy + " run 'scrimp remove {name}' to leave its requests to other applications.";
         return warning(Subject.APPLICATION, "{name} stays closed", "", hint).withCondition(Problem.CLOSED);

@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the registry knows, as the status shows it.
+ * A snapshot of the registry for status reporting.
  *
- * @param members by handle, away ones included while their endpoints are needed
- * @param applications by name
- * @param leases applications that were announced without a backend process, by id
- * @param problems by object
- * @param ownSettings what applications set themselves, by name of the application; without those that set nothing
+ * @param members sorted by handle; absent members are included while their endpoints are needed
+ * @param applications sorted by name
+ * @param leases the applications announced without a backend process, sorted by ID
+ * @param problems the problems, ordered by the object that they concern
+ * @param ownSettings each application's own settings by name; applications without settings are omitted
  */
 public record RegistryStatus(
         List<MemberStatus> members,
@@ -33,27 +33,27 @@ public record RegistryStatus(
     }
 
     /**
-     * The settings that hold for an application, without defaults and decisions of the operator.
+     * An application's own settings, excluding defaults and operator overrides.
      *
-     * @param member handle of the member that announced them, or {@code static}
-     * @param text a JSON object
+     * @param member the handle of the member that announced them, or {@code static}
+     * @param text the settings as a JSON object
      */
     public record OwnSettings(String member, String text) {}
 
-    /** Whether any application can be served. */
+    /** Returns whether any application has an endpoint. */
     public boolean hasEndpoints() {
         return applications.stream()
                 .anyMatch(application -> !application.endpoints().isEmpty());
     }
 
-    /** Whether any application can be served that is no static backend. */
+    /** Returns whether any application has an endpoint that does not come from a static backend. */
     public boolean hasAnnouncedEndpoints() {
         return applications.stream()
                 .flatMap(application -> application.endpoints().stream())
                 .anyMatch(endpoint -> !endpoint.member().equals(EndpointSpec.STATIC_MEMBER));
     }
 
-    /** Whether there are announced endpoints, and all of them belong to the members with these ids. */
+    /** Returns whether there are announced endpoints and all of them belong to the given members. */
     public boolean isOnlyAnnouncedBy(Set<String> memberIds) {
         Set<String> handles = new HashSet<>(Set.of(EndpointSpec.STATIC_MEMBER));
         members.stream().filter(one -> memberIds.contains(one.id())).forEach(one -> handles.add(one.handle()));
@@ -63,14 +63,14 @@ public record RegistryStatus(
                         .allMatch(endpoint -> handles.contains(endpoint.member()));
     }
 
-    /** Number of members in the cluster, without this one. */
+    /** Returns the number of cluster members other than this process. */
     public int otherMembers() {
         return (int) members.stream()
                 .filter(member -> !member.self() && member.condition() != MemberStatus.Condition.AWAY)
                 .count();
     }
 
-    /** Number of applications that clients can reach: with a route and an endpoint. */
+    /** Returns the number of applications that have both a route and an endpoint. */
     public int served() {
         return (int) applications.stream()
                 .filter(application -> !application.routes().isEmpty()
@@ -78,7 +78,10 @@ public record RegistryStatus(
                 .count();
     }
 
-    /** Whether nothing announced can be served, because all backends are away and their applications are unreachable. */
+    /**
+     * Returns whether this load balancer appears to be cut off from its backends: at least one member is absent, and no
+     * announced endpoint is left.
+     */
     public boolean isCutOff() {
         return !hasAnnouncedEndpoints()
                 && members.stream().anyMatch(member -> member.condition() == MemberStatus.Condition.AWAY);

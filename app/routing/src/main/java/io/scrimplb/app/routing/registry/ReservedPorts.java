@@ -6,9 +6,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 
-/** Keeps applications from ports that the load balancer needs itself: those of its name server, and the UDP ports of HTTP/3. */
+/** Prevents applications from claiming the ports that the load balancer needs for its name server and for HTTP/3. */
 record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
-    /** Why no application may have all of a port. The use of the TCP ports has to be settled. */
+    /**
+     * Returns why a port is unavailable to TCP or UDP applications, or empty if it is not reserved. Must be called
+     * after the protocol of each TCP port has been decided.
+     */
     Optional<Obstacle> reason(ListenPort port) {
         if (policy.forwarding()
                 .nameServer()
@@ -25,7 +28,11 @@ record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
                 : Optional.empty();
     }
 
-    /** Why a tenant may not open an https listener: it would take the UDP port from somebody with a better right to it. */
+    /**
+     * Returns why a tenant may not serve HTTPS on a port, or empty if it may. With HTTP/3, an HTTPS listener also needs
+     * the UDP port with the same number. The tenant is refused if an application with stronger rights claims that UDP
+     * port.
+     */
     Optional<Obstacle> refusal(RouteClaim claim) {
         if (!tls().http3()
                 || claim.port() == policy.claims().defaultListenPort()

@@ -11,22 +11,27 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The offers of one application whose backends are away. When a backend dies, restarts or loses its network, its
- * application probably still runs, so these offers serve until a present member replaces them. A version that is waiting
- * or is a canary does not replace them. Immutable.
+ * The offers that absent backends made for one application. Immutable.
+ *
+ * <p>When a backend process dies, restarts or loses its network, the application behind it is probably still running.
+ * Its offer therefore keeps serving until a present member replaces it. A canary, or a version waiting for its rollout,
+ * does not count as a replacement.
  *
  * @param all one offer per source, oldest first
- * @param needed the offers that serve if they are reachable: either all or none
- * @param inUse the needed offers that are reachable
- * @param end when the offers stop serving because members have returned
+ * @param needed the same as {@code all} while the application depends on these offers, otherwise empty
+ * @param inUse the reachable subset of {@code needed}
+ * @param end when these offers will stop serving; empty until a replacement appears
  */
 record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Optional<Uptime> end) {
     static final RetainedOffers NONE = new RetainedOffers(List.of(), List.of(), List.of(), Optional.empty());
 
-    /** How long they serve beside the first member that returned, so that it does not carry the load of all alone. */
+    /**
+     * How long the endpoints of absent backends keep receiving requests after the first backend has rejoined. Without
+     * this overlap, the first backend would get the entire load.
+     */
     static final Duration OVERLAP = Duration.ofSeconds(3);
 
-    /** Offers kept for one application; the oldest makes room. */
+    /** Maximum number of retained offers per application. The oldest is evicted first. */
     static final int MAX_OFFERS = 64;
 
     boolean isEmpty() {
@@ -51,16 +56,19 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
                 : new RetainedOffers(all.stream().filter(removed.negate()).toList(), needed, inUse, end);
     }
 
-    /** Keeps the offers in reserve, in case the members that have replaced them leave too. */
+    /**
+     * Stops using the offers of absent backends. The offers are kept as a fallback, because the replacement backends
+     * may leave too.
+     */
     RetainedOffers inReserve() {
         return new RetainedOffers(all, List.of(), List.of(), Optional.empty());
     }
 
     /**
-     * Decides which offers are still valid, and whether they are needed.
+     * Decides which retained offers are still valid, and whether they are still needed.
      *
-     * @param present the offers of present members that are in use
-     * @param heldBack tests whether an offer must not get all requests, because of its version or its filters
+     * @param present the in-use offers from members that are currently in the cluster
+     * @param heldBack tests whether an offer's version or filters prevent it from taking over all requests
      */
     RetainedOffers settled(
             List<Offer> present, Predicate<Offer> heldBack, Set<InetSocketAddress> unreachable, Uptime now) {
@@ -70,8 +78,9 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
         List<Offer> successors = present.stream().filter(heldBack.negate()).toList();
         Set<InetSocketAddress> known = new HashSet<>();
         present.forEach(offer -> known.addAll(offer.endpoints()));
-        // The same address is the same endpoint. Members with other rights may change the application's routes,
-        // and must not get requests for routes that their tokens do not allow.
+        // Drop an absent backend's offer if a present member offers the same address. Also drop the offer if members
+        // with different token rights have taken over the application. Keeping the old routes could send those members
+        // requests that their tokens do not allow.
         List<Offer> valid = all.stream()
                 .filter(offer -> Collections.disjoint(known, offer.endpoints())
                         && present.stream().allMatch(other -> offer.routes().isAllowedBy(other.rights()))

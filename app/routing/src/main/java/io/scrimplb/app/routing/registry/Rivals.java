@@ -19,14 +19,17 @@ import java.util.stream.Stream;
 /**
  * The applications and offers that compete for the routes of a protected application. Immutable.
  *
- * <p>A {@link ClosedPath} is reopened only by a new definition. A definition that was already waiting while the
- * protected application ran is not new, and must not take over when that application stops. Such definitions are
- * recorded here, so that they are also recognised after a restart.
+ * <p>When a protected application stops, its paths are blocked (see {@link ClosedPath}) until a new definition claims
+ * them. A competitor that was already waiting must not take them over. This record lists those competitors, so that
+ * they are not mistaken for new definitions, even after a restart.
  *
- * @param waiting the rivals that do not get the routes: other applications that have claimed one of them, and offers
- *     for the protected application itself that were left out
+ * <p>Outdated containers need no entry in {@code waiting}. A container is excluded if it is older than its owner's
+ * entry in {@code containers} and has different filters.
+ *
+ * @param waiting other applications that have requested one of the routes, and excluded offers for the protected
+ *     application itself
  * @param earlier names of other tenants' applications that had one of the routes first, and therefore keep it
- * @param containers the protection that older containers must not replace, for each owner as in {@link Claims#tenant}. They need no mark
+ * @param containers the newest protected container of each owner, keyed by {@link Claims#tenant}
  */
 public record Rivals(
         @JsonInclude(NON_DEFAULT) List<Rival> waiting,
@@ -37,15 +40,21 @@ public record Rivals(
     /** Maximum number of entries in each list. Further rivals are not recorded. */
     static final int MAX_LISTED = 20;
 
-    /** Limits the marks for replicas with the same definition, so that they leave room for other rivals. */
+    /**
+     * Maximum number of excluded offers that are recorded per definition. Without this limit, many replicas of one
+     * definition could fill the list and leave no room for other competitors.
+     */
     private static final int MAX_MARKS_PER_DEFINITION = 4;
 
-    /** An application or an offer that waits for the routes of a protected application. */
+    /** An application or offer that is waiting to take over a protected application's routes. */
     public sealed interface Rival extends Comparable<Rival> {
         /** Returns the form in which the rival is saved and sent to other load balancers. */
         String text();
 
-        /** Reads the {@link #text} of a rival. Any text that is not a mark is the name of an application. */
+        /**
+         * Parses the result of {@link #text}. Text that does not have the format of an excluded offer is treated as an
+         * application name.
+         */
         static Rival parse(String text) {
             Matcher parts = Mark.TEXT.matcher(text);
             if (!parts.matches()) {
@@ -70,15 +79,17 @@ public record Rivals(
     }
 
     /**
-     * Identifies an offer that was left out of its application, because it has different filters or a different owner.
+     * Identifies an offer that was excluded from its application because it has different filters or a different owner.
      *
-     * @param definition the offer's {@link Offer#definitionHash}
-     * @param endpoints the offer's {@link Offer#endpointsHash}
-     * @param inForce the {@link Offer#endpointsHash} of the offer whose filters were in force, or empty if the marked
-     *     offer has a different owner. If those endpoints later offer the marked definition, the owner has changed the
-     *     filters on purpose
-     * @param decidedAt the value of {@link RolloutState#decidedAt} when the offer was left out. If a later roll-out
-     *     decision asks for the offer's version, the definition counts as new
+     * <p>An offer with different filters can be admitted later in two ways. The serving endpoints may switch to the
+     * same definition, which shows that the filter change is deliberate. Or a later rollout decision may select the
+     * offer's version.
+     *
+     * @param definition the excluded offer's {@link Offer#definitionHash}
+     * @param endpoints the excluded offer's {@link Offer#endpointsHash}
+     * @param inForce the serving offer's {@link Offer#endpointsHash}, or empty if the excluded offer has a different
+     *     owner
+     * @param decidedAt the value of {@link RolloutState#decidedAt} at the time of the exclusion
      */
     private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source)
             implements Rival {
@@ -123,12 +134,15 @@ public record Rivals(
                 latest);
     }
 
-    /** Whether no offer with the name of the application can be kept out. */
+    /** Returns true if nothing is recorded that could exclude an offer for the application. */
     boolean isEmpty() {
         return waiting.isEmpty() && containers.isEmpty();
     }
 
-    /** Takes the protection of containers from other rivals if it is later. */
+    /**
+     * Returns a copy that merges in the container records of {@code other}. For each owner, the more recent record
+     * wins.
+     */
     Rivals withContainersOf(Rivals other) {
         return and(new Rivals(List.of(), List.of(), other.containers));
     }
@@ -140,7 +154,10 @@ public record Rivals(
         return new Rivals(waiting, earlier, next);
     }
 
-    /** The protection that keeps an entry out because its container is older; empty if there is none. */
+    /**
+     * Returns the record of the container that last protected the application, if that container excludes the given
+     * endpoint. It can exclude only endpoints that run in older containers.
+     */
     Optional<ContainerProtection> newerThan(Offer entry) {
         Offer.Container container = entry.terms().container();
         return container == null
@@ -169,20 +186,21 @@ public record Rivals(
         return isWaiting(rival) ? this : and(new Rivals(List.of(), List.of(rival), Map.of()));
     }
 
-    /** Adds an offer that is left out because its filters differ from those of the offer in force. */
+    /** Records that an offer is excluded because its filters differ from the filters currently in force. */
     Rivals withWaiting(Offer rival, Offer inForce, long decidedAt) {
         boolean hasRoom = marksOf(rival).count() < MAX_MARKS_PER_DEFINITION;
         return hasRoom ? with(new Mark(rival, inForce.endpointsHash(), decidedAt)) : this;
     }
 
-    /** Adds an offer that is left out because it has another owner. */
+    /** Records that an offer is excluded because its owner differs from the application's owner. */
     Rivals withForeign(Offer rival) {
         return keepsOut(rival) ? this : with(new Mark(rival, "", 0));
     }
 
     /**
-     * Returns whether an offer has to stay out, because it was marked for its owner or all its entries have a marked
-     * definition. A change of address, version or source makes no difference.
+     * Returns whether an offer must be excluded from its application. That is the case if the offer is recorded as
+     * having a different owner, or if the definitions of all its endpoints are recorded as excluded. An offer cannot
+     * escape exclusion by changing its address, version or source.
      */
     boolean keepsOut(Offer offer) {
         return !isEmpty()
@@ -191,14 +209,14 @@ public record Rivals(
                                 .allMatch(entry -> leftOutAfter(entry).isPresent()));
     }
 
-    /** Whether an offer was left out because it has another owner. */
+    /** Returns whether an offer was excluded because it has a different owner. */
     boolean isForeign(Offer offer) {
         return marksOf(offer).anyMatch(Mark::isForeign);
     }
 
     /**
-     * Returns the latest {@link RolloutState#decidedAt} in the marks for an entry, or empty if the entry is not left
-     * out.
+     * Returns the {@link RolloutState#decidedAt} value that was recorded with an endpoint's latest exclusion. Returns
+     * empty if the endpoint is not excluded from its application.
      */
     OptionalLong leftOutAfter(Offer entry) {
         Optional<ContainerProtection> newer = newerThan(entry);
@@ -211,7 +229,8 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy without the marks of definitions whose version an operator has asked for since they were left out.
+     * Returns a copy without the exclusions that an operator has overridden. An operator overrides an exclusion by
+     * selecting the excluded definition's version afterwards.
      */
     Rivals withoutAskedFor(Collection<Offer> entries, RolloutState decisions) {
         Map<String, ContainerProtection> kept = new HashMap<>(containers);
@@ -229,8 +248,8 @@ public record Rivals(
     }
 
     /**
-     * Returns whether an offer shows that the endpoints whose filters were in force have switched to a marked
-     * definition.
+     * Returns whether the owner has deliberately switched to a definition that was excluded earlier. This is the case
+     * if the offer has that definition and comes from the endpoints that were already serving the application.
      */
     private boolean isAdoptedBy(Offer offer) {
         return !offer.endpoints().isEmpty()
@@ -238,8 +257,9 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy without obsolete marks. A mark is obsolete if its definition was {@linkplain #isAdoptedBy
-     * adopted}, or if its source now offers another definition and nobody offers the marked one.
+     * Returns a copy without obsolete exclusions. The exclusion of a definition is obsolete if the serving endpoints
+     * have {@linkplain #isAdoptedBy switched} to that definition. It is also obsolete if the excluded source has
+     * changed its definition and no other source offers the old one.
      */
     Rivals withoutSettled(Collection<Offer> offers) {
         return without(mark -> {
@@ -250,7 +270,7 @@ public record Rivals(
         });
     }
 
-    /** Returns a copy without the marks for the definition of an offer. */
+    /** Returns a copy in which the definition of the given offer is no longer excluded. */
     Rivals without(Offer offer) {
         return without(mark -> mark.hasDefinitionOf(offer));
     }

@@ -25,16 +25,22 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Decides which application gets which host and path. Of several claims for the same route, the one with the highest
- * priority wins.
+ * Assigns hosts and paths to applications. If several claims compete for a route, the claim with the highest priority
+ * wins.
  *
- * <p>A host belongs to those whose tokens allow it most specifically. Other tenants get nothing there: no other path and no other
- * port, since browsers send cookies to all of them. The operator's applications never lose a claim, and count as a token for just
- * what they claim. So a token for {@code *.example.com} does not get {@code shop.example.com/login} beside the operator's shop, and a
- * token for {@code shop.example.com} gets its host beside the operator's wildcard.
+ * <p>A host belongs to the tenants whose tokens match it most specifically. Other tenants get no route on that host,
+ * even on a different path or port, because browsers would send them the host's cookies.
+ *
+ * <p>The operator never loses a claim to a tenant. If the operator serves {@code shop.example.com}, a tenant with a
+ * token for {@code *.example.com} cannot even claim {@code shop.example.com/login}.
+ *
+ * <p>An operator's wildcard does not reserve the hosts below it. If the operator serves {@code *.example.com}, a tenant
+ * with a token for {@code shop.example.com} still gets that host.
  */
 final class RouteAssignment {
-    /** The upstream of all {@link ClosedPaths} for HTTP. No application can have this name. */
+    /**
+     * The upstream name used for all closed HTTP paths (see {@link ClosedPaths}). No application can have this name.
+     */
     static final String CLOSED = "scrimp:closed";
 
     /** The upstream of all {@link ClosedPaths} for TLS passthrough. */
@@ -52,9 +58,9 @@ final class RouteAssignment {
     private final SortedMap<Integer, List<RouteSpec>> routesByPort = new TreeMap<>();
     private final SortedMap<Integer, List<PassthroughSpec>> passthroughsByPort = new TreeMap<>();
     private final List<PassthroughSpec> passthroughs = new ArrayList<>();
-    /** Claims that an application did not get, by application and reason. */
+    /** The claims that were not granted, by application and reason. */
     private final Map<String, Map<Obstacle, Loss>> losses = new HashMap<>();
-    /** Reasons why members with join tokens do not get a claim; filled on demand. */
+    /** Lazily filled cache of the reasons for rejecting tenants' claims. */
     private final Map<ClaimOnHost, Optional<Obstacle>> refusals = new HashMap<>();
 
     /** The first closed path on each host, by application. */
@@ -63,7 +69,7 @@ final class RouteAssignment {
     private final Set<String> decryptedForTrusted = new HashSet<>();
     private final SortedMap<Claimant, List<String>> decryptedForLimited = new TreeMap<>();
 
-    /** The routes of the assignment before, for those that stay. */
+    /** The routes of the previous assignment by port, so that unchanged routes can be reused. */
     private final Map<Integer, EarlierRoutes> earlier = new HashMap<>();
 
     private record ClaimOnHost(String host, RouteClaim claim) {}
@@ -82,7 +88,7 @@ final class RouteAssignment {
     /** Wildcards that members with join tokens claim, {@code *} included. */
     private final Set<String> limitedWildcards = new HashSet<>();
 
-    /** The claims on wildcards. Each host asks for all wildcards above it, and few of them exist. */
+    /** The claims on wildcard hosts. This small map speeds up the lookup of the wildcards that cover each host. */
     private final Map<String, List<RouteClaim>> wildcards = new HashMap<>();
 
     private RouteAssignment(
@@ -107,10 +113,13 @@ final class RouteAssignment {
     }
 
     /**
-     * @param obstacles as in {@link ClosedPaths#obstacles}
-     * @param limitedWait whether members with join tokens get nothing yet, because members with the cluster secret may
-     *     still come
-     * @param before the last {@link #routesByPort}. Routes that stay are the same objects, which are quick to compare
+     * Computes the assignment for the given claims.
+     *
+     * @param obstacles see {@link ClosedPaths#obstacles}
+     * @param limitedWait whether to withhold tenants' routes. This is done after startup, to give the operator's
+     *     backends time to claim theirs
+     * @param before the previous {@link #routesByPort}. Unchanged route objects are reused, which makes comparisons
+     *     fast
      */
     static RouteAssignment of(
             ClaimTable claims,
@@ -139,7 +148,7 @@ final class RouteAssignment {
         return assignment;
     }
 
-    /** No wildcard answers for the host of the console, at any port. */
+    /** Routes the console's host, and prevents wildcards from serving that host on any port. */
     private void routeConsole(String host, ClaimPolicy policy) {
         int own = policy.servesConsole() ? policy.defaultListenPort() : -1;
         routesByPort.forEach((port, routes) -> {
@@ -153,7 +162,7 @@ final class RouteAssignment {
         }
     }
 
-    /** By port, in the order of hosts and paths. */
+    /** Returns the routes of each port, ordered by host and path. */
     SortedMap<Integer, List<RouteSpec>> routesByPort() {
         return routesByPort;
     }
@@ -176,7 +185,7 @@ final class RouteAssignment {
         return found;
     }
 
-    /** In the order of ports and hosts. */
+    /** Returns the TLS passthrough routes, ordered by port and host. */
     List<PassthroughSpec> passthroughs() {
         return passthroughs;
     }
@@ -185,7 +194,7 @@ final class RouteAssignment {
         return passthroughsByPort;
     }
 
-    /** One route for each host on which something is closed for an application. */
+    /** Returns one route for each host on which an application has closed paths. */
     List<Route> closedRoutes(String application) {
         return closedRoutes.getOrDefault(application, List.of());
     }
@@ -194,7 +203,7 @@ final class RouteAssignment {
         return !closedRoutes.isEmpty();
     }
 
-    /** What an application claims and does not get, one problem for each reason. */
+    /** Reports the routes that an application requested but did not get. Returns one problem for each reason. */
     List<Problem> losses(String application) {
         if (!losses.containsKey(application)) {
             return List.of();
@@ -208,9 +217,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Decrypted hosts for which no certificate is ordered, because the quota of members with join tokens is used up.
+     * Finds the TLS hosts that get no certificate because the quota for members with join tokens is exhausted.
      *
-     * @return application by host
+     * @return the application of each such host
      */
     Map<String, String> withoutCertificate(CertificateQuota quota) {
         Map<String, String> refused = new LinkedHashMap<>();
@@ -223,7 +232,10 @@ final class RouteAssignment {
         return refused;
     }
 
-    /** The rights of those who hold decrypted hosts. A host that tenants share with the operator has no limits. */
+    /**
+     * Maps each host whose TLS is terminated here to the rights of the host's owner. If tenants share a host with the
+     * operator, the rights are unlimited.
+     */
     Map<String, Claims> rightsByHost() {
         Map<String, Claims> rights = new HashMap<>();
         decryptedForTrusted.forEach(host -> rights.put(host, Claims.UNLIMITED));
@@ -233,8 +245,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Decides the use of ports that only tenants claim. Refused claims do not count. A token that names the port comes before one
-     * that allows all ports. Then HTTP and TLS come before raw TCP, which would take the port from the domains of other tenants.
+     * Decides how a port is used when only tenants claim it. Rejected claims are ignored. A token that names the port
+     * takes precedence over a token that allows all ports. On a tie, HTTP and TLS take precedence over raw TCP, because
+     * raw TCP would block the port for other tenants' domains.
      */
     private void settlePorts() {
         Map<ListenPort, List<RouteClaim>> admitted = new HashMap<>();
@@ -266,7 +279,7 @@ final class RouteAssignment {
 
     private void assign(String host, List<RouteClaim> onHost) {
         RouteClaim first = onHost.get(0);
-        // Most hosts have one claim, and nothing is in its way.
+        // Fast path: most hosts have a single, uncontested claim.
         if (onHost.size() == 1
                 && refusal(host, first).isEmpty()
                 && claims.port(first).forwards(first.kind(), host)) {
@@ -279,7 +292,7 @@ final class RouteAssignment {
         List<RouteClaim> admitted =
                 onHost.stream().filter(claim -> refusal(host, claim).isEmpty()).toList();
         if (admitted.size() < onHost.size()) {
-            // Refused claims do not decide whether the host is decrypted.
+            // Rejected claims must not influence whether TLS is terminated for the host.
             onHost.stream().map(claims::port).distinct().forEach(port -> port.settle(host, admitted));
         }
         for (RouteClaim claim : onHost) {
@@ -304,9 +317,12 @@ final class RouteAssignment {
     }
 
     /**
-     * Paths of a host that nobody has would go to a wildcard. If the holder of the wildcard may have nothing on that
-     * host, they answer 404 instead. This holds for every port of the wildcard, since browsers send the host's cookies
-     * to all of them.
+     * Adds 404 routes so that requests for a host cannot reach a tenant who has no right to it. For example, if {@code
+     * shop.example.com} only has a route for {@code /api}, its other paths would fall through to another tenant's
+     * {@code *.example.com}.
+     *
+     * <p>The routes are added on every port that the wildcard uses, because browsers send a host's cookies to all
+     * ports.
      */
     private void blockWildcards(String host, List<RouteClaim> held) {
         if (limitedWildcards.isEmpty()) {
@@ -334,7 +350,8 @@ final class RouteAssignment {
                         && other.paths().contains("/")
                         && claims.port(other).forwards(other.kind(), above)
                         && refusal(above, other).isEmpty()) {
-                    // This wildcard is allowed to serve the host, so no request reaches a wider wildcard.
+                    // Nothing needs blocking on this port. This wildcard may serve the host and covers all paths, so no
+                    // request falls through to a wider wildcard.
                     settled.add(other.port());
                 }
             }
@@ -378,8 +395,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns {@code paths} without those that the claimant must not get because it is one of the {@link Rivals} of a
-     * protected application.
+     * Returns {@code paths}, leaving out any that are reserved for a protected application. A protected application has
+     * a list of competitors that must not take over its paths when it stops (see {@link Rivals}). A path is left out
+     * only if the requesting application is on that list.
      */
     private List<String> withoutClosed(String host, RouteClaim claim, List<String> paths, List<RouteClaim> admitted) {
         Set<ClosedPaths.Key> entries = obstacles.get(claim.claimant().application());
@@ -403,7 +421,7 @@ final class RouteAssignment {
         return open;
     }
 
-    /** The paths of a claim that nobody has yet; the claim's own list if that is all of them. */
+    /** Returns the paths of a claim that are still unassigned. If all are, returns the claim's own list. */
     private List<String> free(String host, RouteClaim claim, Map<PortPath, String> holders) {
         List<String> free = new ArrayList<>(claim.paths().size());
         for (String path : claim.paths()) {
@@ -445,7 +463,8 @@ final class RouteAssignment {
                         .computeIfAbsent(claim.port(), port -> new ArrayList<>())
                         .add(new PassthroughSpec(Integer.toString(claim.port()), host, application));
             case TCP, UDP -> {
-                // See PortUsage.wholeHolder.
+                // A TCP or UDP application gets a whole port, so it needs no route. PortUsage.wholeHolder assigns the
+                // port.
             }
         }
     }
@@ -475,7 +494,10 @@ final class RouteAssignment {
                 paths.size();
     }
 
-    /** Why an application may not have a claim; empty if it may. Except on the host of the console, only tenants are refused. */
+    /**
+     * Returns why a claim is rejected, or empty if it is allowed. Only tenants' claims can be rejected, except on the
+     * console's host.
+     */
     private Optional<Obstacle> refusal(String host, RouteClaim claim) {
         if (console.isPresent() && console.get().equals(host)) {
             return Optional.of(RegistryProblem.ROUTE_OF_CONSOLE.obstacle());
@@ -497,7 +519,7 @@ final class RouteAssignment {
             return Optional.of(RegistryProblem.ROUTE_WAITS_FOR_STARTUP.obstacle());
         }
         if (claim.kind().takesWholePort()) {
-            // The first claimant gets the port.
+            // Skip the host ownership checks. A TCP or UDP port has no hosts, and goes to the first claimant.
             return Optional.empty();
         }
         Optional<Obstacle> reserved = logins.refusal(host, claim).or(() -> reservedPorts.refusal(claim));
@@ -525,9 +547,11 @@ final class RouteAssignment {
     }
 
     /**
-     * Whether a tenant's claim gets nothing on a host because of another claim.
+     * Returns whether a tenant must be denied a host because another owner with a stronger right to that host has also
+     * requested it.
      *
-     * @param above what the other one claims: the host, or a wildcard that covers it
+     * @param above the host name in the other owner's request, which is either {@code host} or a wildcard that covers
+     *     it
      */
     private static boolean yields(RouteClaim claim, String host, RouteClaim other, String above) {
         Claimant rival = other.claimant();
@@ -539,7 +563,10 @@ final class RouteAssignment {
         return rival.rank().limited() ? own < rival.rights().specificity(host) : own <= above.length();
     }
 
-    /** Advice for a tenant that offers an application with the same name as the operator's. */
+    /**
+     * Returns a specific explanation if a tenant's application has lost a route to an operator's application with the
+     * same name. Returns empty otherwise.
+     */
     private static Optional<Obstacle> namesake(RouteClaim claim, String holder) {
         String name = claim.claimant().application();
         return UpstreamSpec.localName(name).equals(holder)
@@ -547,7 +574,7 @@ final class RouteAssignment {
                 : Optional.empty();
     }
 
-    /** The host, the wildcards that cover it, and {@code *}. */
+    /** Returns the host followed by all wildcards that cover it, ending with {@code *}. */
     static List<String> covering(String host) {
         List<String> hosts = new ArrayList<>();
         hosts.add(host);
@@ -562,7 +589,10 @@ final class RouteAssignment {
         return hosts;
     }
 
-    /** Finds the routes that a port had before, while its new ones are made in the order of their hosts. */
+    /**
+     * Reuses a port's unchanged route objects while its route list is being rebuilt. Routes must be requested in host
+     * order.
+     */
     private static final class EarlierRoutes {
 
         private final String listener;
@@ -574,7 +604,7 @@ final class RouteAssignment {
             this.routes = routes;
         }
 
-        /** The earlier route if it is equal, else a new one. */
+        /** Returns the existing route if it is unchanged, or else a new route. */
         RouteSpec route(String host, List<String> paths, String application) {
             while (next < routes.size()) {
                 RouteSpec old = routes.get(next);

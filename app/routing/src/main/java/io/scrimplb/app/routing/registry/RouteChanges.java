@@ -33,17 +33,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares two specs as their clients see them: who answers where, and behind which protection. It knows none of the rules by which the
- * registry has made them. So it also finds a longer path that hides a shorter one, and what falls to a wildcard.
+ * Compares two specs from a client's point of view: which application serves each URL, and with what protection. The
+ * comparison is independent of the registry's rules, so it also detects a longer path that shadows a shorter path, and
+ * requests that fall through to a wildcard.
  */
 public final class RouteChanges {
-    /** Further lines are only counted. */
+    /** Maximum number of lines to report. Further lines are only counted. */
     public static final int MAX_LINES = 100;
 
-    /** The same for the places or applications in one line. */
+    /** Maximum number of URLs or applications listed in one line. */
     private static final int MAX_LISTED = 20;
 
-    /** A sentence with a list in its middle. */
+    /** A message template. A list of items is inserted between {@code start} and {@code end}. */
     private record Sentence(String start, String end) {}
 
     private final RouteLookup oldRoutes;
@@ -68,7 +69,9 @@ public final class RouteChanges {
                         .add(route.host()));
     }
 
-    /** @param changed the applications that the change is about. What they lose needs no confirmation */
+    /**
+     * @param changed the applications that are being changed deliberately, which can lose routes without confirmation
+     */
     static Effects of(ProxySpec old, ProxySpec next, Set<String> changed) {
         if (!old.listeners().equals(next.listeners())
                 || !old.tls().passthroughs().equals(next.tls().passthroughs())) {
@@ -83,7 +86,7 @@ public final class RouteChanges {
         return ofAll(part(old, matters, names), part(next, matters, names), changed);
     }
 
-    /** A spec with some of its routes, and the upstreams that are named or needed. */
+    /** Reduces a spec to the matching routes, the upstreams that they need, and the named upstreams. */
     private static ProxySpec part(ProxySpec spec, Predicate<RouteSpec> matters, Set<String> named) {
         List<RouteSpec> routes = spec.routes().stream().filter(matters).toList();
         Set<String> names = new HashSet<>(named);
@@ -96,7 +99,7 @@ public final class RouteChanges {
                 0, spec.listeners(), routes, upstreams, spec.tls(), spec.limits(), spec.timeouts(), List.of());
     }
 
-    /** The same, but it also examines what has stayed. */
+    /** Compares two specs in full, without first filtering out their unchanged parts. */
     static Effects ofAll(ProxySpec old, ProxySpec next, Set<String> changed) {
         RouteChanges changes = new RouteChanges(old, next, changed);
         Stream.concat(changes.oldRoutes.ports().stream(), changes.newRoutes.ports().stream())
@@ -133,7 +136,7 @@ public final class RouteChanges {
             if (!old.get().url().equals(next.get().url())) {
                 add(gains, called(next.get()) + " is served at ", next.get().url(), "");
                 if (old.get().port().equals(next.get().port())) {
-                    // The port speaks another protocol, and nothing redirects.
+                    // The port's protocol has changed, and there is no redirect from the old URL.
                     add(
                             losses,
                             called(old.get()) + " is no longer served at ",
@@ -169,8 +172,8 @@ public final class RouteChanges {
         Set<String> dropped = kinds(before.get(old.application()), Set.of(host));
         dropped.removeAll(kinds(after.get(next.get().application()), Set.of(host)));
         boolean exposes = !dropped.isEmpty() && !old.byDefault();
-        // A longer path beside a shorter one is the usual way to share a domain, and the other application keeps its
-        // route.
+        // Ask for confirmation if a route is taken over or loses its protection. Merely adding /api next to another
+        // application's / is not a takeover, but the usual way to share a domain.
         add(
                 (taken && !old.byShorterPath()) || exposes ? toConfirm : losses,
                 loser + " loses ",
@@ -178,7 +181,10 @@ public final class RouteChanges {
                 " to " + called(next.get()) + (exposes ? ", which lacks its " + String.join(" and ", dropped) : ""));
     }
 
-    /** A tenant's application gets another name when an operator makes it the owner of that name. */
+    /**
+     * Returns whether two names refer to the same application. The names can differ because an operator can rename a
+     * tenant's application, for example from {@code blog@example.com} to {@code blog}.
+     */
     private boolean isSame(String old, String next) {
         return old.equals(next)
                 || (UpstreamSpec.localName(old).equals(UpstreamSpec.localName(next))
@@ -215,7 +221,10 @@ public final class RouteChanges {
                 .forEach(loss -> add(losses, loss.start(), old.name(), loss.end()));
     }
 
-    /** What keeps clients out of an application with some filters, and may not with others. */
+    /**
+     * Describes the access restrictions that may be lost if an application's filters change from {@code old} to {@code
+     * next}.
+     */
     public static List<String> lostProtection(String application, List<FilterSpec> old, List<FilterSpec> next) {
         return lostProtection(old, next)
                 .map(loss -> loss.start() + application + loss.end())
@@ -235,14 +244,17 @@ public final class RouteChanges {
                 .distinct();
     }
 
-    /** The filters that requests reach. None gets past a {@code respond} without a condition. */
+    /**
+     * Returns the filters that precede the first unconditional {@code respond}, because requests never reach later
+     * filters.
+     */
     public static List<FilterSpec> reached(List<FilterSpec> filters) {
         return filters.stream()
                 .takeWhile(filter -> !(filter instanceof RespondSpec))
                 .toList();
     }
 
-    /** A filter for some domains does not follow its application to another one. */
+    /** Warns if an application is protected only on certain domains, and gains a host that is not among them. */
     private void compareNewHost(String application, String host) {
         Set<String> hosts = oldHosts.getOrDefault(application, Set.of());
         if (hosts.isEmpty() || hosts.contains(host)) {
@@ -253,7 +265,7 @@ public final class RouteChanges {
         dropped.forEach(kind -> add(losses, "the " + kind + " of " + application + " does not apply at ", host, ""));
     }
 
-    /** What people call a filter that keeps clients out. */
+    /** Returns the display name of an access control filter, or empty for other filters. */
     private static Optional<String> kind(FilterSpec any) {
         FilterSpec filter = any.unconditional();
         if (filter instanceof AuthSpec auth) {
@@ -272,7 +284,7 @@ public final class RouteChanges {
         return filter instanceof DenySpec ? Optional.of("deny list") : Optional.empty();
     }
 
-    /** The kinds of protection that an application has at each of some hosts. */
+    /** Returns the kinds of protection that an application has on all of the given hosts. */
     private static Set<String> kinds(@Nullable UpstreamSpec upstream, Set<String> hosts) {
         List<FilterSpec> filters = upstream == null ? List.of() : reached(upstream.filters());
         Set<String> kinds = kinds(filters.stream());
@@ -287,7 +299,10 @@ public final class RouteChanges {
         return filters.flatMap(filter -> kind(filter).stream()).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Whether a new filter surely refuses what an old one did. Other users and passwords do not count. */
+    /**
+     * Returns whether a new filter is certain to reject every request that the old filter rejected. Changes to users
+     * and passwords are ignored.
+     */
     private static boolean keeps(FilterSpec next, FilterSpec old) {
         boolean sameRequests = !(next instanceof ConditionalSpec)
                 || next.map(filter -> old.unconditional()).equals(old);
@@ -310,7 +325,7 @@ public final class RouteChanges {
         return was instanceof RespondSpec || was.equals(now);
     }
 
-    /** An empty list allows all. */
+    /** Returns whether the new allow list is at least as strict as the old list. An empty list allows everything. */
     private static boolean narrows(List<String> next, List<String> old) {
         return old.isEmpty() || (!next.isEmpty() && old.containsAll(next));
     }

@@ -7,14 +7,15 @@ import java.util.List;
 /**
  * The paths that one application claims on one host and port.
  *
- * @param paths at least one, without duplicates; only {@code /} where connections are forwarded instead of requests
+ * @param paths a non-empty list without duplicates; just {@code /} for routes that forward connections rather than
+ *     requests
  */
 record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claimant) {
     ListenPort listenPort() {
         return ListenPort.of(port, kind);
     }
 
-    /** Whether another claim has the same port, owner and rank, so that only their positions in time decide between them. */
+    /** Returns whether another claim has the same port, owner and rank, so that only age determines their priority. */
     boolean isPeerOf(RouteClaim other) {
         return listenPort().equals(other.listenPort())
                 && claimant.rank() == other.claimant.rank()
@@ -22,9 +23,9 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
     }
 
     /**
-     * Routes that an application asks for.
+     * The routes that an application requests.
      *
-     * @param rights what the join token of the members behind it allows; unlimited without a token
+     * @param rights the token rights of the members that offer it; unlimited if they have no token
      */
     record Request(Claimant.Rank rank, Claims rights, RouteSet routes) {}
 }

@@ -14,15 +14,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The routes of an application as the status shows them, one for each host and path. They are made on demand,
- * because they would need more memory than the {@link RouteSpec}s, which share their lists of paths. Immutable.
+ * An immutable list of an application's routes, as shown in the status. It has one element per host and path. To save
+ * memory, elements are created on demand from {@link RouteSpec} objects. The specs are more compact because they share
+ * their path lists.
  */
 final class RouteList extends AbstractList<Route> implements RandomAccess {
     static final RouteList NONE = new RouteList(List.of(), Map.of());
 
     private final List<Route> connections;
     private final List<RouteSpec> routes;
-    /** Number of routes up to and including each spec. */
+    /** The running total of path prefixes: element {@code i} counts the prefixes in route specs 0 to {@code i}. */
     private final int[] ends;
 
     /** The port of each spec. */
@@ -49,7 +50,7 @@ final class RouteList extends AbstractList<Route> implements RandomAccess {
         }
     }
 
-    /** The routes of the ports and hosts whose connections an application gets, by application. */
+    /** Returns the TCP, UDP and TLS passthrough routes of each application. */
     static Map<String, List<Route>> connections(RouteAssignment assignment, Map<ListenPort, PortUsage> ports) {
         Map<String, List<Route>> connections = new HashMap<>();
         ports.forEach((port, usage) -> usage.wholeHolder()
@@ -66,7 +67,7 @@ final class RouteList extends AbstractList<Route> implements RandomAccess {
         return connections;
     }
 
-    /** The hosts whose HTTP requests the application gets. */
+    /** Returns the hosts on which the application has HTTP routes. */
     Set<String> hosts() {
         return routes.stream().map(RouteSpec::host).collect(Collectors.toSet());
     }

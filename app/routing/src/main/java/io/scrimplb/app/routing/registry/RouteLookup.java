@@ -19,17 +19,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Says which application of a spec gets a port, host and path, by the rules of {@link RouteSpec}. Immutable. */
+/**
+ * Looks up which application in a spec serves a port, host and path, following the matching rules of {@link RouteSpec}.
+ * Immutable.
+ */
 final class RouteLookup {
     private static final List<String> ROOT = List.of("/");
 
-    /** What one application has of a host. */
+    /** The paths that one application serves on a host. */
     record Entry(Route.Kind kind, List<String> paths, String application, boolean plain) {}
 
     /**
-     * @param url where clients end up, after a redirect to https
-     * @param byDefault whether it gets a host only because it answers for all
-     * @param byShorterPath whether it gets a path only because it has a shorter one
+     * @param url the final URL, after any redirect to HTTPS
+     * @param byDefault whether the application matched only through the default host
+     * @param byShorterPath whether the application matched only through a shorter path prefix
      */
     record Target(String application, ListenPort port, String url, boolean byDefault, boolean byShorterPath) {}
 
@@ -76,20 +79,20 @@ final class RouteLookup {
         return entries.getOrDefault(port.toString(), Map.of()).getOrDefault(host, List.of());
     }
 
-    /** Whether the other spec has the same listener, and the same routes for exactly this host. */
+    /** Returns whether the other spec has the same listener and the same routes for this exact host. */
     boolean isSameAt(RouteLookup other, ListenPort port, String host) {
         return Objects.equals(listeners.get(port), other.listeners.get(port))
                 && at(port, host).equals(other.at(port, host));
     }
 
-    /** The paths at which the answer for a host may change: its own, and those of the wildcards above it. */
+    /** Returns the path prefixes that affect routing for a host, including the prefixes of wildcards that cover it. */
     Stream<String> paths(ListenPort port, String host) {
         return RouteAssignment.covering(host).stream()
                 .flatMap(above -> at(port, above).stream())
                 .flatMap(entry -> entry.paths().stream());
     }
 
-    /** Empty if no application answers. */
+    /** Returns the target of a request, or empty if no application serves it. */
     Optional<Target> find(ListenPort port, String host, String path) {
         HttpListenerSpec http = listeners.get(port) instanceof HttpListenerSpec listener ? listener : null;
         OptionalInt redirect = http == null ? OptionalInt.empty() : http.redirectPort();

@@ -12,11 +12,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes of one application on one port: every path on every host. They are kept as this product, because a kilobyte of
- * hosts and paths would take a megabyte when spelled out. Immutable.
+ * The routes of one application on one port, represented as the cross product of its hosts and paths. The product is
+ * not expanded, because a kilobyte of hosts and paths could expand to a megabyte. Immutable.
  */
 final class RouteSet {
-    /** The only host of routes that take a whole port. */
+    /** The placeholder host for routes that occupy a whole port. */
     static final String NO_HOST = "";
 
     private static final List<String> ROOT = List.of("/");
@@ -31,15 +31,15 @@ final class RouteSet {
     private RouteSet(Kind kind, int port, Set<String> hosts, List<String> paths) {
         this.kind = kind;
         this.port = port;
-        // Most applications have one host, and Set.of takes a tenth of the memory for it.
+        // Most applications have a single host, for which an immutable set needs a tenth of the memory.
         this.hosts = hosts.size() == 1 ? Set.copyOf(hosts) : Collections.unmodifiableSet(new LinkedHashSet<>(hosts));
         this.paths = List.copyOf(paths);
         this.hash = 31 * (31 * hosts.hashCode() + paths.hashCode()) + port * Kind.values().length + kind.ordinal();
     }
 
     /**
-     * @param hosts lower case, {@code *.example.com}, or {@code *} for any
-     * @param paths prefixes without duplicates; each starts with {@code /} and has no other one at its end
+     * @param hosts lower-case host names, wildcards such as {@code *.example.com}, or {@code *} for any host
+     * @param paths distinct prefixes that start with {@code /} and have no trailing slash
      */
     static RouteSet http(int port, Set<String> hosts, List<String> paths) {
         return hosts.isEmpty() || paths.isEmpty() ? NONE : new RouteSet(Kind.HTTP, port, hosts, paths);
@@ -49,7 +49,7 @@ final class RouteSet {
         return new RouteSet(port.udp() ? Kind.UDP : Kind.TCP, port.number(), Set.of(NO_HOST), ROOT);
     }
 
-    /** @param hosts lower case or {@code *.example.com} */
+    /** @param hosts lower-case host names or wildcards such as {@code *.example.com} */
     static RouteSet passthrough(int port, Set<String> hosts) {
         return hosts.isEmpty() ? NONE : new RouteSet(Kind.PASSTHROUGH, port, hosts, ROOT);
     }
@@ -66,7 +66,7 @@ final class RouteSet {
         return ListenPort.of(port, kind);
     }
 
-    /** In the order of the announcement. */
+    /** Returns the hosts in the order in which they were announced. */
     Set<String> hosts() {
         return hosts;
     }
@@ -83,7 +83,11 @@ final class RouteSet {
         return some.isEmpty() ? NONE : new RouteSet(kind, port, some, paths);
     }
 
-    /** These and other routes together. Empty if they are not every path on every host of one port, or are more than one entry may have. */
+    /**
+     * Returns the union of both route sets, or empty if one route set cannot represent it. A route set has a single
+     * port and combines each of its hosts with each of its paths. It must also stay within the limits for one announced
+     * application.
+     */
     Optional<RouteSet> with(RouteSet other) {
         if (equals(other) || other.isEmpty() || isEmpty()) {
             return Optional.of(isEmpty() ? other : this);
@@ -99,7 +103,7 @@ final class RouteSet {
                 : Optional.empty();
     }
 
-    /** Whether a join token allows all of them. */
+    /** Returns whether the given rights allow all of these routes. */
     boolean isAllowedBy(Claims rights) {
         return kind.takesWholePort()
                 ? rights.allowsWholePort(port)

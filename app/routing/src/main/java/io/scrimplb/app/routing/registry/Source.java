@@ -14,10 +14,13 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
     String handle();
 
     /**
-     * The static backends from the configuration file and the shared configuration. They need no permission.
+     * The static backends from the configuration file and the shared configuration. They are not subject to permission
+     * checks.
      *
-     * @param complete false if some backends may be missing by accident, in which case their routes are remembered
-     * @param unreadable the {@linkplain Application#closed routes} of the backends whose documents cannot be read
+     * @param complete whether {@code backends} is known to be the full list. If false, a backend missing from it is not
+     *     treated as deleted, and its routes stay reserved
+     * @param unreadable {@linkplain Application#closed placeholders} that block the routes of backends whose
+     *     configuration cannot be read
      */
     record Configuration(List<StaticBackend> backends, boolean complete, List<Application> unreadable)
             implements Source {
@@ -28,7 +31,10 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
             return Offer.STATIC;
         }
 
-        /** Returns the source name that {@link ClosedPaths} uses for one backend, as backends change one at a time. */
+        /**
+         * Returns the source name that {@link ClosedPaths} uses for one static backend. Each static backend is a
+         * separate source there, so that it can be updated without the others.
+         */
         static String handleOf(String backend) {
             return Offer.STATIC + '/' + backend;
         }
@@ -44,7 +50,7 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
         @Nullable
         Announcement announcement();
 
-        /** Returns the rights and the address that the source has proved, or null before its first announcement. */
+        /** Returns the source's verified rights and address, or null before its first announcement. */
         @Nullable
         MemberFacts facts();
 

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of everything that offers applications. It records only what the sources have said; the {@link Planner}
- * decides what they get. Immutable: a change returns a new table that shares the unchanged rows, or the same table if
- * nothing has changed.
+ * The table of all sources that offer applications. It only records their announcements, and the {@link Planner}
+ * decides which parts are accepted. The table is immutable. A change returns a new table that shares the unchanged
+ * rows, or the same table if nothing has changed.
  */
 final class Sources {
     /** Maximum number of backends that are kept while they are away. The oldest is dropped first. */
@@ -28,15 +28,18 @@ final class Sources {
 
     static final Sources NONE = new Sources(Map.of(Offer.STATIC, Source.Configuration.EMPTY), Map.of());
 
-    /** Why the offers of a source have ended. Without such a reason, their routes are remembered for a while. */
+    /**
+     * The ways in which a source can be removed deliberately. When a source disappears in any other way, its routes
+     * stay reserved for a while.
+     */
     enum Ending {
-        /** The owner has removed them. */
+        /** The owner has removed the offers. */
         DELETED,
-        /** The credential with which they were announced is no longer valid. */
+        /** The credential used to announce the offers is no longer valid. */
         REVOKED
     }
 
-    /** By handle. Members are in the order in which they joined or left. */
+    /** The sources by handle. Members are in the order in which they joined or left. */
     private final Map<String, Source> rows;
 
     private final Map<String, Ending> endings;
@@ -90,7 +93,7 @@ final class Sources {
         return leases.stream().sorted(Comparator.comparing(Source::handle));
     }
 
-    /** Returns the members and then the leases, in the order in which they are checked again. */
+    /** Returns the members followed by the leases. Their announcements are rechecked in this order. */
     Stream<Source.Announcer> announcers() {
         return Stream.concat(members(), leases());
     }
@@ -99,7 +102,10 @@ final class Sources {
         return (Source.Configuration) Objects.requireNonNull(rows.get(Offer.STATIC));
     }
 
-    /** Returns the sources whose offers were ended deliberately by the change that produced this table. */
+    /**
+     * Returns the sources whose offers were ended on purpose, each with the reason. Only the most recent change to the
+     * table is covered.
+     */
     Map<String, Ending> endings() {
         return Collections.unmodifiableMap(endings);
     }
@@ -109,7 +115,7 @@ final class Sources {
         return present.stream().allMatch(MemberSource::isSettled);
     }
 
-    /** Adds a source, or replaces it in its place. */
+    /** Adds a source, or replaces it without changing its position. */
     Sources with(Source source) {
         if (source.equals(rows.get(source.handle()))) {
             return this;
@@ -208,14 +214,17 @@ final class Sources {
             return this;
         }
         MemberSource next = known.withAnnouncement(announcement, facts);
-        // The facts can change after the first announcement, because a backend may start in its tunnel and only later
-        // show the address of its previous run.
+        // If the backend has restarted, remove the entry of its old process. Check this whenever the verified facts
+        // change: the match is by address, and a backend may connect through a tunnel before its direct address is
+        // known.
         return facts.equals(known.facts()) ? with(next) : with(next).withoutPreviousRunOf(next);
     }
 
     /**
-     * Removes the previous run of a backend that has restarted. Nothing is removed if several backends share the host,
-     * because it is then unclear which one has restarted, or if the new backend offers only other ports.
+     * Removes the entry that a restarted backend's old process left behind. An absent backend is taken to be that
+     * process if it was on the same host and shares a port with {@code fresh}.
+     *
+     * <p>Does nothing if several backends run on that host, because it is then unclear which one has restarted.
      */
     private Sources withoutPreviousRunOf(MemberSource fresh) {
         List<MemberSource> sameHost = away.stream().filter(fresh::isLike).toList();
@@ -225,7 +234,10 @@ final class Sources {
         return replaces ? without(sameHost.get(0).handle(), false) : this;
     }
 
-    /** Records an announcement that arrived after its sender had left the view. Only a goodbye or a withdrawal counts. */
+    /**
+     * Records an announcement that arrived after its sender left the view. It is ignored unless it announces a shutdown
+     * or withdraws all applications.
+     */
     Sources withLateAnnouncement(
             MemberSource known, Announcement late, RegistryPolicy.Retention retention, Uptime now) {
         if (known.knowsNewer(late)) {
@@ -241,13 +253,14 @@ final class Sources {
     }
 
     /**
-     * Adds a backend that another process has seen: an earlier run of this load balancer, or another load balancer.
-     * It is ignored if it is already known, has restarted since, or has been away for too long.
+     * Adds a backend that was seen by another load balancer or by an earlier run of this one. The backend is not added
+     * if it is already known, has restarted since, or has been away for too long.
      */
     Sources withAway(SavedBackend saved, Uptime now, Uptime until) {
         MemberSource known = find(saved.member());
         if (known != null) {
-            // A backend that left before it connected to this load balancer has not proved its address here.
+            // The backend is already known. Use the saved record only if it supplies a missing verified address. The
+            // address is missing if the backend left without ever connecting to this load balancer.
             boolean proves = known.isAway() && !hasAddress(known.facts()) && hasAddress(saved.facts());
             return proves ? with(known.withAnnouncement(saved.announcement(), saved.facts())) : this;
         }
@@ -262,7 +275,10 @@ final class Sources {
         return facts != null && facts.address().isPresent();
     }
 
-    /** Returns the backends that have been away for too long or for which there is no room, latest first. */
+    /**
+     * Returns the absent backends that should be dropped, starting with the most recently departed. A backend is
+     * dropped if it has been away for too long, or if there is no room to keep it.
+     */
     List<MemberSource> expired(ApplicationQuota quota, Moment now) {
         List<MemberSource> expired = new ArrayList<>();
         long ofTenants = 0;

@@ -36,12 +36,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Derives the spec from the assigned routes: listeners by port, routes by port, host and path, upstreams by name,
- * endpoints by member and address. The order does not depend on the order of events.
+ * Derives the spec from the assigned routes. The spec is sorted so that it does not depend on the order of events:
+ * listeners by port, routes by port, host and path, upstreams by name, and endpoints by member and address.
  */
 final class SpecDerivation {
 
-    /** The upstreams of {@link ClosedPaths}. */
+    /** The upstreams that reject HTTP requests and TLS connections for closed routes. See {@link ClosedPaths}. */
     private static final List<UpstreamSpec> CLOSED = List.of(
             UpstreamSpec.local(
                     RouteAssignment.CLOSED, new RespondSpec(503, "", RespondSpec.PLAIN_TEXT, "this path is closed\n")),
@@ -58,7 +58,10 @@ final class SpecDerivation {
     private final SortedMap<ListenPort, ListenerSpec> listeners = new TreeMap<>();
     private final List<RouteSpec> routes = new ArrayList<>();
 
-    /** Derives the listeners and the routes. The upstreams depend on them, and are passed to {@link #derive}. */
+    /**
+     * Derives the listeners and the routes. The caller uses them to build the upstreams, and then passes the upstreams
+     * to {@link #derive}.
+     */
     SpecDerivation(RegistryPolicy policy, AssignedRoutes assigned, ApplicationTable table, List<Finding> findings) {
         this.policy = policy;
         this.assigned = assigned;
@@ -129,7 +132,7 @@ final class SpecDerivation {
                 forwarding.identity());
     }
 
-    /** Of the filters for all applications, only those that keep networks out apply to the console. */
+    /** Adds the console's upstream. The only default filters that apply to it are {@code allow} and {@code deny}. */
     private void addConsole(List<UpstreamSpec> upstreams, List<Finding> findings) {
         ClaimPolicy claims = policy.claims();
         if (claims.servesConsole()) {
@@ -161,7 +164,7 @@ final class SpecDerivation {
         }
     }
 
-    /** The known certificates, or a self-signed one if there is none. */
+    /** Returns the available certificates, or a self-signed certificate if there are none. */
     private List<CertificateSpec> certificates(TlsMaterial material, List<Finding> findings) {
 
         Set<String> encrypted = encryptedListeners(listeners.values());
@@ -183,7 +186,7 @@ final class SpecDerivation {
         return List.of(material.fallback().get());
     }
 
-    /** Names that are decrypted here and may have a certificate. */
+    /** Returns the host names for which TLS is terminated and which are eligible for a certificate. */
     static Set<String> terminatedHosts(ProxySpec spec) {
         Set<String> encrypted = encryptedListeners(spec.listeners());
         Set<String> hosts = new HashSet<>();

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The domains of all valid tenant tokens. A host belongs to the token that covers it most specifically, even while the
- * holder of that token offers nothing. A tenant with {@code *.example.com} therefore does not get
- * {@code blog.example.com} while that site's backend restarts.
+ * The domains of all valid tenant tokens. A host belongs to the token that matches it most specifically, even while
+ * that token's holder offers no application. For example, if one tenant has {@code blog.example.com} and its backend
+ * restarts, another tenant with {@code *.example.com} does not get that host.
  *
  * @param domains as in {@link Claims#domains}
  */
@@ -18,7 +18,10 @@ record TokenDomains(Set<String> domains) {
         domains = Set.copyOf(domains);
     }
 
-    /** Whether another token allows a host more specifically than these rights do. The operator is never outranked. */
+    /**
+     * Returns whether another token matches a host more specifically than the given rights. The operator is never
+     * outranked.
+     */
     boolean isOutranked(Claims rights, String host) {
         return !rights.unlimited()
                 && RouteAssignment.covering(host).stream()

@@ -11,10 +11,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decides which tenants' offers of an application take part, if their tokens differ.
+ * Decides which offers may serve an application when several tenants offer that application with different tokens.
  *
- * <p>An endpoint gets requests for all routes of its application, whoever claimed them, so its token has to allow them all. And as
- * in {@link RouteAssignment}, a token for {@code *.example.com} waits while one for {@code shop.example.com} offers that host.
+ * <p>An endpoint receives requests for all routes of its application, including routes that other offers claimed. The
+ * endpoint's token must therefore allow every route.
+ *
+ * <p>A more specific token also takes precedence, as in {@link RouteAssignment}. While a tenant offers {@code
+ * shop.example.com} with a token for exactly that host, a tenant with a token for {@code *.example.com} must wait.
  */
 final class TokenSharing {
     private TokenSharing() {}
@@ -29,7 +32,10 @@ final class TokenSharing {
             return rights.equals(other.rights) || (other.routes.isAllowedBy(rights) && !yieldsTo(other));
         }
 
-        /** Whether the other tenant offers a host that its token allows more specifically. */
+        /**
+         * Returns whether the other tenant has a more specific token than this tenant for any host that the other
+         * tenant offers.
+         */
         private boolean yieldsTo(Party other) {
             return !rights.unlimited()
                     && !other.rights.unlimited()
@@ -43,9 +49,11 @@ final class TokenSharing {
     }
 
     /**
-     * @param offers all that speak the application's protocol
-     * @param remembered requests of the operator that still count although their members are gone
-     * @return sources of the offers that may not take part
+     * Returns the sources whose tokens do not entitle them to serve the application.
+     *
+     * @param offers all offers that use the application's protocol
+     * @param remembered the routes still reserved for the operator's backends that have left
+     * @return the sources of the offers that must be excluded
      */
     static Set<String> excluded(Collection<Offer> offers, Collection<RouteClaim.Request> remembered) {
         if (offers.stream().allMatch(offer -> offer.rights().unlimited())) {
@@ -58,8 +66,8 @@ final class TokenSharing {
 
         Set<String> common = commonHosts(tenants);
         List<Party> ordered = new ArrayList<>(tenants);
-        // Offers without routes exclude nobody. A token that allows less cannot keep another one from its further
-        // hosts.
+        // Sort the tenants by priority, because each one is admitted only if it is compatible with those before it.
+        // Prefer tenants that have routes, then more specific tokens, then tokens that allow every requested route.
         ordered.sort(Comparator.comparing((Party party) -> party.routes.isEmpty())
                 .thenComparingLong(party -> -party.specificity(common))
                 .thenComparing(party -> !tenants.stream().allMatch(party::mayServe)));

@@ -11,9 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The {@linkplain EndpointLabels labels} of the endpoints behind tunnels, for where only the address is known. Thread-safe; takes no lock. */
+/** Looks up the {@linkplain EndpointLabels labels} of tunnelled endpoints by address. Thread-safe and lock-free. */
 public final class TunnelLabels {
-    /** Requests, counters and problems may outlast their endpoint, so this many labels of former endpoints are kept. */
+    /**
+     * How many labels of removed endpoints to keep. Requests, counters and problems may still refer to an endpoint
+     * after its removal.
+     */
     private static final int MAX_FORMER = 256;
 
     /** The labels by address. Current endpoints come first, followed by those that were removed most recently. */
@@ -31,7 +34,7 @@ public final class TunnelLabels {
         machines = names;
     }
 
-    /** Takes a spec before the proxy gets it. One call at a time. */
+    /** Updates the labels from a spec before it is applied to the proxy. Must not be called concurrently. */
     public void follow(ProxySpec spec) {
         Difference<UpstreamSpec> changed = Difference.by(UpstreamSpec::name, followed, spec.upstreams());
         followed = spec.upstreams();
@@ -56,7 +59,8 @@ public final class TunnelLabels {
                 }
             }
         }
-        // The endpoints of the previous spec are always kept, however many of them disappear at once.
+        // Keep a limited number of old labels. Leave room for at least all endpoints of the previous spec, in case they
+        // were all removed at once.
         int limit = next.size() + Math.max(current, MAX_FORMER);
         current = next.size();
         for (Map.Entry<String, String> former : labels.entrySet()) {
@@ -67,7 +71,7 @@ public final class TunnelLabels {
         labels = next;
     }
 
-    /** The label for an invented address. Any other stays as it is. */
+    /** Returns the label for a synthetic tunnel address. Other addresses are returned unchanged. */
     public String of(String address) {
         return labels.getOrDefault(address, address);
     }

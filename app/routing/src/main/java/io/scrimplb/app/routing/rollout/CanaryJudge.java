@@ -6,23 +6,36 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Compares a new version with the current one. It is bad if it is worse by more than the settings allow, and chance cannot explain the
- * difference. Failures are compared by the G-test (Sokal and Rohlf, "Biometry", 1981). Response times are compared by the test of Mann and
- * Whitney (Annals of Mathematical Statistics 18(1), 1947), which assumes nothing about their distribution. Stateless.
+ * Compares a canary with the current version. The canary fails if it is worse by more than the configured margin and
+ * the difference is statistically significant. Failure rates are compared with the G-test (Sokal and Rohlf, "Biometry",
+ * 1981). Response times are compared with the Mann-Whitney test (Annals of Mathematical Statistics 18(1), 1947), which
+ * makes no assumption about their distribution. Stateless.
  */
 final class CanaryJudge {
-    /** Standard deviations beyond which a difference is not chance. More than the usual 2, because the same step is judged every second. */
+    /**
+     * The significance threshold in standard deviations. It is higher than the usual 2 because the test is repeated
+     * every second, which increases the chance of a false alarm.
+     */
     private static final double SIGNIFICANT = 3.5;
 
-    /** Fewer failures prove nothing. More may never come, because an endpoint that fails all requests is ejected. */
+    /**
+     * Minimum number of failed requests before a canary is rolled back. The number must be low, because the proxy soon
+     * ejects an endpoint that fails every request, after which no more failures are counted.
+     */
     private static final int LEAST_FAILURES = 5;
 
     private static final int LEAST_RESPONSES = 30;
 
-    /** A version that has just started is slow at first. */
+    /**
+     * The initial period in which a canary is not rolled back for being slow. A version that has just started needs
+     * time to warm up.
+     */
     private static final Duration WARM_UP = Duration.ofSeconds(20);
 
-    /** Nobody notices a smaller difference, and another machine is enough to cause it. */
+    /**
+     * The smallest latency increase that counts against a canary. Users would not notice a smaller increase, and it
+     * could result merely from the canary running on a different machine.
+     */
     private static final double NOTICEABLE_SECONDS = 0.002;
 
     private static final double MEDIAN = 0.5;
@@ -35,10 +48,10 @@ final class CanaryJudge {
         BAD
     }
 
-    /** @param why what was seen, as a sentence in which "it" is the new version */
+    /** @param why a sentence that describes the observations, in which "it" refers to the canary */
     record Verdict(Result result, String why) {}
 
-    /** @param elapsed since the step began */
+    /** @param elapsed the time since the step began */
     static Verdict judge(
             RolloutSettings.Automatic rules, VersionSample current, VersionSample canary, Duration elapsed) {
         boolean failsMore = 100 * (canary.failureShare() - current.failureShare()) > rules.maxExtraErrors();
@@ -83,7 +96,7 @@ final class CanaryJudge {
         return usual > 0 && extra > NOTICEABLE_SECONDS && 100 * extra > maxExtraPercent * usual;
     }
 
-    /** The square root of G, which is distributed like the distance from the mean in standard deviations. */
+    /** Returns the square root of the G statistic, which can be interpreted as a number of standard deviations. */
     private static double failureScore(VersionSample current, VersionSample canary) {
         double common = current.plus(canary).failureShare();
         return Math.sqrt(2 * (divergence(current, common) + divergence(canary, common)));
@@ -98,7 +111,10 @@ final class CanaryJudge {
         return seen == 0 ? 0 : seen * Math.log(seen / expected);
     }
 
-    /** U in standard deviations; positive if the canary is slower. Without the correction for ties, which would only raise it. */
+    /**
+     * Returns the z-score of the U statistic, which is positive if the canary is slower. The correction for ties is
+     * omitted; it would only increase the score.
+     */
     private static double latencyScore(LatencyDistribution current, LatencyDistribution canary) {
         double quicker = 0;
         double u = 0;

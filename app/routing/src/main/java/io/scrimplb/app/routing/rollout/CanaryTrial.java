@@ -7,9 +7,15 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
-/** One step of an automatic roll-out: what all load balancers have seen of the two versions since it began. Not thread-safe. */
+/**
+ * Collects the measurements of all load balancers for the canary and the current version during one step of an
+ * automatic rollout. Not thread-safe.
+ */
 final class CanaryTrial {
-    /** Each start of a load balancer has another id. Further ones are not counted. */
+    /**
+     * Maximum number of peers whose measurements are counted. A limit is needed because each restart gives a load
+     * balancer a new ID.
+     */
     static final int MAX_LOAD_BALANCERS = 64;
 
     private final Map<String, Evidence> others = new HashMap<>();
@@ -18,7 +24,10 @@ final class CanaryTrial {
     private Evidence own;
     private Duration elapsed = Duration.ZERO;
 
-    /** An endpoint that is ejected gets no requests, so its failures would be few among the earlier successes. */
+    /**
+     * How long all canary endpoints have been healthy. The failure rate alone would not reveal a broken endpoint,
+     * because the proxy soon stops sending requests to it.
+     */
     private Duration fitFor = Duration.ZERO;
 
     CanaryTrial(ApplicationVersion current, ApplicationVersion canary, RolloutSettings.Automatic rules) {
@@ -40,9 +49,9 @@ final class CanaryTrial {
     }
 
     /**
-     * Adds requests of this load balancer, and the time in which they ended.
+     * Adds this load balancer's measurements for an interval of length {@code time}.
      *
-     * @param fit whether the canary's endpoints are fit for requests
+     * @param fit whether all of the canary's endpoints are healthy
      */
     void add(VersionSample current, VersionSample canary, boolean fit, Duration time) {
         own = new Evidence(canary(), own.current().plus(current), own.canary().plus(canary), fit);
@@ -50,7 +59,7 @@ final class CanaryTrial {
         fitFor = fit ? fitFor.plus(time) : Duration.ZERO;
     }
 
-    /** Replaces what another load balancer has seen. */
+    /** Replaces the measurements reported by another load balancer. */
     void received(String from, Evidence evidence) {
         if (evidence.version().equals(canary()) && (others.size() < MAX_LOAD_BALANCERS || others.containsKey(from))) {
             others.put(from, evidence);
@@ -65,7 +74,8 @@ final class CanaryTrial {
             current = current.plus(other.current());
             canary = canary.plus(other.canary());
         }
-        // Raw TCP has no responses.
+        // Count unanswered requests as failures only if the current version has recorded responses. A raw TCP
+        // application never records any, so all its connections would look like failures.
         CanaryJudge.Verdict verdict = current.latencies().count() == 0
                 ? CanaryJudge.judge(rules, current, canary, elapsed)
                 : CanaryJudge.judge(rules, current.countingUnanswered(), canary.countingUnanswered(), elapsed);
@@ -73,7 +83,8 @@ final class CanaryTrial {
             return verdict;
         }
         if (downgrade) {
-            // It may be a forgotten machine that has started.
+            // Never promote an older version automatically, because it may come from a forgotten machine that was
+            // started again.
             return undecided("it is older than the current version, so it must be promoted manually");
         }
         boolean good = verdict.result() == CanaryJudge.Result.GOOD;

@@ -11,13 +11,16 @@ import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 
 /**
- * A version of an application that runs somewhere.
+ * A running version of an application.
  *
- * @param endpoints number of its endpoints; 0 if only other load balancers reach it
- * @param compatibleWith further versions beside which it may serve
- * @param settings how it is rolled out
- * @param leftOutAfter present if it would change the protection of the application. It then serves only if a person asks for it later than
- *     this {@link RolloutState#decidedAt}
+ * <p>A version that would change the application's protective filters is excluded. It serves only if an operator
+ * selects it after the exclusion.
+ *
+ * @param endpoints the number of endpoints, or 0 if only other load balancers can reach the version
+ * @param compatibleWith additional versions that may serve alongside this version
+ * @param settings the rollout settings
+ * @param leftOutAfter the value of {@link RolloutState#decidedAt} when the version was excluded, or empty if it is not
+ *     excluded
  */
 public record OfferedVersion(
         ApplicationVersion version,
@@ -25,7 +28,10 @@ public record OfferedVersion(
         List<VersionRange> compatibleWith,
         RolloutSettings settings,
         OptionalLong leftOutAfter) {
-    /** Of different settings, every load balancer has to choose the same: a closed gate first, then a canary. */
+    /**
+     * Orders conflicting rollout settings so that all load balancers make the same choice. Settings with {@code gate}
+     * enabled come first, followed by settings with a canary.
+     */
     private static final Comparator<RolloutSettings> CAUTIOUS = Comparator.comparing(
                     (RolloutSettings one) -> !one.gate())
             .thenComparing(one -> !one.hasCanary())
@@ -35,13 +41,16 @@ public record OfferedVersion(
         compatibleWith = List.copyOf(compatibleWith);
     }
 
-    /** A version that needs no decision to serve. */
+    /** Creates a version that may serve without an operator's approval. */
     public OfferedVersion(
             ApplicationVersion version, int endpoints, List<VersionRange> compatibleWith, RolloutSettings settings) {
         this(version, endpoints, compatibleWith, settings, OptionalLong.empty());
     }
 
-    /** Joins the entries with the same version, the lowest version first. A range counts only if all of them name it. */
+    /**
+     * Merges entries with the same version and sorts the result in ascending order. A compatibility range is kept only
+     * if all merged entries declare it.
+     */
     static List<OfferedVersion> joined(List<OfferedVersion> all) {
         SortedMap<ApplicationVersion, OfferedVersion> joined = new TreeMap<>();
         all.forEach(one -> joined.merge(one.version, one, OfferedVersion::join));
@@ -49,9 +58,10 @@ public record OfferedVersion(
     }
 
     /**
-     * A version that only another load balancer reaches.
+     * Creates a version that only another load balancer can reach.
      *
-     * @param beside the versions that serve there, and are therefore compatible with it
+     * @param beside the versions that serve alongside {@code version} on that load balancer; they are recorded as
+     *     compatible with it
      */
     static OfferedVersion elsewhere(ApplicationVersion version, List<ApplicationVersion> beside) {
         List<VersionRange> ranges = beside.stream()
@@ -69,7 +79,10 @@ public record OfferedVersion(
         return leftOutAfter.isPresent() && !state.isAskedFor(version, leftOutAfter.getAsLong());
     }
 
-    /** Combines two offers of the same version. If only one of them is left out, it is ignored. */
+    /**
+     * Combines two descriptions of the same version. If only one of them needs an operator's approval to serve, the
+     * other is returned.
+     */
     private OfferedVersion join(OfferedVersion other) {
         if (leftOutAfter.isPresent() != other.leftOutAfter.isPresent()) {
             return leftOutAfter.isPresent() ? other : this;
@@ -84,7 +97,10 @@ public record OfferedVersion(
                 leftOutAfter);
     }
 
-    /** It is enough that one of the two says so, because an old version cannot know the new ones. */
+    /**
+     * Returns whether two versions may serve together. Either version may declare the compatibility, because an old
+     * version cannot know about newer versions.
+     */
     boolean isCompatibleWith(OfferedVersion other) {
         return version.isSameReleaseLine(other.version) || accepts(other) || other.accepts(this);
     }

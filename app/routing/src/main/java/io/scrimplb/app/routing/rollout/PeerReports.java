@@ -8,25 +8,31 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Which versions of one application serve at the other load balancers, and whether they answer requests there and here. A version that only
- * this load balancer cannot reach has not stopped, so no incompatible one may take its place. Not thread-safe.
+ * Tracks which versions of one application the other load balancers serve, and whether those versions respond to them.
+ * Not thread-safe.
+ *
+ * <p>This distinguishes a stopped version from a local network problem. A version that still responds to a peer is
+ * running, and must not be replaced by an incompatible one.
  */
 final class PeerReports {
-    /** How long a report counts. Each load balancer repeats its own every five seconds. */
+    /** How long a report stays valid. Each load balancer resends its report every five seconds. */
     static final Duration LIFETIME = Duration.ofSeconds(15);
 
-    /** For so long after their last good response, versions count as answering. */
+    /** How long versions count as responding after their last successful response. */
     static final Duration ANSWERING = Duration.ofSeconds(5);
 
-    /** Time that the others have to get an answer from versions that have stopped here. Requests wait meanwhile. */
+    /**
+     * How long to wait for confirmation after the serving versions appear to have stopped. During this time, the other
+     * load balancers check whether they can still reach those versions, and client requests are queued.
+     */
     static final Duration DOUBT = Duration.ofSeconds(2);
 
-    /** Between two probes, while another load balancer says that the versions have stopped. */
+    /** Interval between probes while a peer reports that the versions have stopped. */
     private static final Duration PROBE_PAUSE = Duration.ofSeconds(1);
 
     private record Report(List<ApplicationVersion> serving, Reach reach, Duration age) {}
 
-    /** By id of the load balancer. */
+    /** The latest report of each peer, by load balancer ID. */
     private final Map<String, Report> reports = new TreeMap<>();
 
     private long responses = Long.MAX_VALUE;
@@ -36,11 +42,13 @@ final class PeerReports {
     private Duration sinceProbe = PROBE_PAUSE;
 
     /**
-     * What matters for a plan.
+     * The parts of the reports that affect the rollout plan.
      *
-     * @param serving the versions that serve at each of the other load balancers
-     * @param onlyUnreachable whether the serving versions seem to have stopped here, but answer elsewhere
-     * @param mayAnswerElsewhere whether they answer elsewhere, or another load balancer has yet to say that they have stopped
+     * @param serving the versions that each peer serves
+     * @param onlyUnreachable whether the serving versions have stopped responding to this load balancer but still
+     *     respond to a peer
+     * @param mayAnswerElsewhere whether the serving versions might still respond to a peer. This is true if a peer gets
+     *     responses or has not yet confirmed the outage
      */
     record Summary(List<List<ApplicationVersion>> serving, boolean onlyUnreachable, boolean mayAnswerElsewhere) {
         boolean serves(ApplicationVersion version) {
@@ -73,12 +81,13 @@ final class PeerReports {
         reports.remove(id);
     }
 
-    /** Lets time pass, and looks how the serving versions do here. */
+    /** Expires old reports and updates the local state of the serving versions. */
     void tick(Duration elapsed, String application, RolloutPlan plan, Rollouts.Traffic traffic) {
         reports.replaceAll(
                 (id, old) -> new Report(old.serving(), old.reach(), old.age().plus(elapsed)));
         reports.values().removeIf(report -> report.age().compareTo(LIFETIME) >= 0);
-        // Only a waiting version raises the question, here or elsewhere.
+        // Watch for an outage of the serving versions only if it could cause a switch to another version, here or on a
+        // peer.
         boolean matters = isReported(Reach.STOPPED)
                 || (!reports.isEmpty() && !plan.split().groups().isEmpty());
         List<ApplicationVersion> serving = matters ? plan.serving() : List.of();
@@ -98,17 +107,23 @@ final class PeerReports {
         }
     }
 
-    /** Whether the next tick tries the serving versions. Clients may not do so for long. */
+    /**
+     * Returns whether the next tick will probe the serving versions. The probe verifies a peer's report that these
+     * versions have stopped. Waiting for client requests instead could take a long time.
+     */
     boolean isProbeDue() {
         return !stopped && isReported(Reach.STOPPED) && sinceProbe.compareTo(PROBE_PAUSE) >= 0;
     }
 
-    /** Whether the load balancers disagree that the versions have stopped. Then no message should be missed for long. */
+    /**
+     * Returns whether the load balancers disagree on whether the versions have stopped. In that case, lost messages
+     * must be resent quickly.
+     */
     boolean isInDoubt() {
         return reports.values().stream().anyMatch(report -> (report.reach() == Reach.STOPPED) != stopped);
     }
 
-    /** How the serving versions do at this load balancer. */
+    /** Returns the reachability of the serving versions from this load balancer. */
     Reach here() {
         return stopped ? Reach.STOPPED : silentFor.compareTo(ANSWERING) < 0 ? Reach.ANSWERING : Reach.UNKNOWN;
     }

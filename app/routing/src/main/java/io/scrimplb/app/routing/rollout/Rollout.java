@@ -18,15 +18,18 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The versions of one application, as one load balancer knows them. Not thread-safe. */
+/** One load balancer's view of the rollout of one application. Not thread-safe. */
 final class Rollout {
     /**
-     * Time in which the current version may come back and go on. Another one serves meanwhile. Without this, a restart of all backends would
-     * make the version current that happens to start first.
+     * How long the current version may be missing before the version that serves in its place becomes current. Without
+     * this delay, a restart of all backends would promote whichever version came up first.
      */
     static final Duration GRACE = Duration.ofSeconds(15);
 
-    /** Time after which the steps of a canary without endpoints are forgotten, and an application without offers and decisions. */
+    /**
+     * How long a canary's progress is kept while the canary has no endpoints. An application's state is kept equally
+     * long if no version is offered and no decision is recorded.
+     */
     static final Duration FORGET = Duration.ofMinutes(10);
 
     private final String application;
@@ -38,19 +41,27 @@ final class Rollout {
 
     private final PeerReports reports = new PeerReports();
 
-    /** How long the state has been a guess, or another version has served in place of its current one. */
+    /**
+     * How long the current version has been in doubt. It is in doubt if it was only guessed, or if another version is
+     * serving in its place.
+     */
     private Duration unsure = Duration.ZERO;
 
-    /** How long the canary that has passed steps has had no endpoint. */
+    /** How long a canary that has passed at least one step has been without endpoints. */
     private Duration canaryMissing = Duration.ZERO;
 
-    /** Whether the state's current version was ever offered here. If not, the state may be from an old file. */
+    /**
+     * Whether this load balancer has ever been offered the version that {@code state} names as current. If not, the
+     * state may come from an old file.
+     */
     private boolean confirmed;
 
-    /** Whether it waits for the state of the other load balancers. Meanwhile no version begins to serve. */
+    /**
+     * Whether this load balancer is waiting for its peers' state. No additional version may start serving until then.
+     */
     private boolean asking;
 
-    /** Whether the other load balancers should hear about it. */
+    /** Whether there are changes to send to the other load balancers. */
     private boolean news;
 
     Rollout(String application, RolloutState state, boolean asking) {
@@ -60,16 +71,17 @@ final class Rollout {
     }
 
     /**
-     * Takes what is offered now.
+     * Updates the offered versions.
      *
-     * @param versions each once, the lowest first
+     * @param versions the distinct versions in ascending order
      * @param settled whether all backends in the cluster have announced their applications
-     * @return whether other versions serve than before
+     * @return whether the serving versions changed
      */
     boolean offer(List<OfferedVersion> versions, boolean settled, Instant now) {
         RolloutState next = state;
         if (state.isGuess() && !versions.isEmpty()) {
-            // Most changes are upgrades, so the lowest version was probably there first.
+            // Guess that the lowest version is the current one. Most changes are upgrades, so it was probably running
+            // first.
             SortedSet<ApplicationVersion> all = new TreeSet<>();
             versions.forEach(one -> all.add(one.version()));
             reports.summary().serving().forEach(all::addAll);
@@ -97,7 +109,7 @@ final class Rollout {
         return asking && !plan.serving().containsAll(next.serving()) ? RolloutPlanner.undecided(of, offered) : next;
     }
 
-    /** @return whether other versions serve than before */
+    /** @return whether the serving versions changed */
     private boolean use(RolloutState next) {
         RolloutPlan before = plan;
         boolean sameStep = next.equals(state);
@@ -144,14 +156,16 @@ final class Rollout {
         return offered.stream().anyMatch(one -> one.version().equals(version));
     }
 
-    /** Lets time pass. */
+    /** Advances the timers and evaluates the canary, if there is one. */
     void tick(Duration elapsed, Rollouts.Traffic traffic, Instant now) {
         Reach before = reports.here();
         changeReports(() -> reports.tick(elapsed, application, plan, traffic));
         news |= before != reports.here() || reports.isInDoubt();
         if (isUnsure()) {
             unsure = unsure.plus(elapsed);
-            // With several versions, load balancers may have chosen different ones, and have to agree soon.
+            // After a delay, record the version that is actually serving as the current one. The delay is normally
+            // short, so that load balancers that chose different versions agree quickly. Wait longer if there is only
+            // one version and an operator has put it on hold.
             boolean held = offered.size() == 1 && state.isMarked(plan.current(), Mark.Kind.HELD);
             if (unsure.compareTo(held ? FORGET : GRACE) >= 0) {
                 change(state.takenOverBy(plan.current(), now));
@@ -195,12 +209,13 @@ final class Rollout {
         } else if (passed < running.rules().steps().size()) {
             change(from.withStep(canary, passed, 0));
         } else {
-            // The lowest possible timestamp, so that what a person has decided elsewhere meanwhile counts more.
+            // Use the lowest possible timestamp, so that a concurrent operator decision on another load balancer takes
+            // precedence.
             change(RolloutAction.promoted(from, plan, canary, canary + " passed all steps", from.nextTimestamp(), now));
         }
     }
 
-    /** Takes what another load balancer says. */
+    /** Merges a message from another load balancer. */
     void received(String from, RolloutMessage message) {
         RolloutState other = message.state();
         if (other.equals(state)) {
@@ -216,12 +231,15 @@ final class Rollout {
         }
     }
 
-    /** Whether another load balancer waits to hear if the serving versions answer here. */
+    /**
+     * Returns whether it is time to probe the serving versions. Probes are needed when a peer has lost contact with
+     * those versions and wants to know whether this load balancer still reaches them.
+     */
     boolean isProbeDue() {
         return reports.isProbeDue();
     }
 
-    /** Another load balancer is no longer in the cluster. */
+    /** Discards the report of a load balancer that has left the cluster. */
     void left(String id) {
         changeReports(() -> reports.left(id));
     }
@@ -234,15 +252,15 @@ final class Rollout {
         }
     }
 
-    /** Which of two choices of the current version holds. */
+    /** Resolves a conflict between the local and a peer's choice of the current version. */
     private Choice choose(Choice other, RolloutState merged) {
         Choice own = state.choice();
         boolean better = Choice.BETTER.compare(other, own) > 0;
         Choice winner = better ? other : own;
         Choice loser = better ? own : other;
         if (winner.at() != loser.at()) {
-            // One side has promoted a version that the other side has held or rolled back.
-            // The guess of a load balancer that has just joined is no such side.
+            // The later choice normally wins. Fall back to the earlier choice if the later one's version has been put
+            // on hold or rolled back. Never fall back to the initial guess of a newly joined load balancer.
             boolean overruled = loser.since() != RolloutState.GUESSED
                     && isStopped(winner, merged)
                     && !isStopped(loser, merged)
@@ -250,8 +268,9 @@ final class Rollout {
             return overruled ? new Choice(loser.version(), winner.at() + 1, loser.since()) : winner;
         }
         if (better) {
-            // The other load balancer may not have noticed yet that its version has stopped. If that still runs, it
-            // says so again.
+            // Adopt the peer's higher-ranked choice, unless its version cannot serve and ours can. The peer may not
+            // have noticed yet that its version has stopped. If that version is running after all, the peer will report
+            // it again.
             return canServe(other, merged) || !canServe(own, merged) || state.isGuess() ? other : own;
         }
         return !confirmed && canServe(other, merged) && other.since() != RolloutState.GUESSED ? other : own;
@@ -265,16 +284,16 @@ final class Rollout {
         return runs(choice.version()) && !by.isMarked(choice.version(), Mark.Kind.ROLLED_BACK);
     }
 
-    /** Whether a version is offered here, or serves at another load balancer. */
+    /** Returns whether a version is offered here or is served by another load balancer. */
     private boolean runs(ApplicationVersion version) {
         return isOffered(version) || reports.summary().serves(version);
     }
 
     /**
-     * Takes a person's decision.
+     * Applies an operator's decision.
      *
-     * @param dryRun whether only to tell the result
-     * @return the plan after it
+     * @param dryRun whether to compute the result without applying it
+     * @return the resulting plan
      */
     RolloutPlan decide(RolloutAction action, Entry entry, String who, boolean dryRun, Instant now)
             throws RolloutAction.Refused {
@@ -299,7 +318,8 @@ final class Rollout {
         remembered.put(state.current().text(), VersionState.RECENT);
         Stream.concat(state.marks().keySet().stream(), state.rollBacks().keySet().stream())
                 .forEach(version -> state.mark(version)
-                        // A canary that is held keeps its share.
+                        // Do not report a running version as replaced just because an operator has put it on hold. A
+                        // canary on hold keeps its percentage of the clients.
                         .filter(mark -> mark.kind() != Mark.Kind.HELD
                                 || plan.entry(version).isEmpty())
                         .ifPresent(mark -> remembered.put(
@@ -322,19 +342,19 @@ final class Rollout {
                 Optional.ofNullable(trial).map(CanaryTrial::own));
     }
 
-    /** Whether there is news. Forgets it. */
+    /** Returns whether there are changes to send to the peers, and clears that flag. */
     boolean takeUpdates() {
         boolean had = news;
         news = false;
         return had;
     }
 
-    /** Whether a load balancer that starts could not find out the state by itself. */
+    /** Returns whether the state must be saved because it could not be reconstructed after a restart. */
     boolean isWorthKeeping() {
         return offered.size() != 1 || state.hasDecisions() || !plan.current().equals(state.current());
     }
 
-    /** Whether it has something to tell the other load balancers. */
+    /** Returns whether there is any state to send to the other load balancers. */
     boolean isWorthSharing() {
         return !offered.isEmpty() || state.hasDecisions();
     }

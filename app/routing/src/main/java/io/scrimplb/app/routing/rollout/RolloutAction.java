@@ -8,18 +8,24 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.Locale;
 
-/** What can be decided about a version. */
+/** The actions that can be applied to a version during a rollout. */
 public enum RolloutAction {
-    /** It gets all requests, and those that served until now get none. */
+    /** Sends all requests to the version, and none to the versions that were serving. */
     PROMOTE,
-    /** A canary keeps its share. Any other version waits. */
+    /**
+     * If the version is a canary, freezes it at its current share of clients. Otherwise, keeps the version from getting
+     * requests.
+     */
     HOLD,
-    /** It gets no requests, even if no other version can serve. If it is the current version, the one before it serves again. */
+    /**
+     * Stops all requests to the version, even if no other version can serve. If it is the current version, the previous
+     * version serves again.
+     */
     ROLL_BACK,
-    /** Forgets what was decided about it, so that the settings apply again. */
+    /** Clears all decisions about the version, so that its settings apply again. */
     RESUME;
 
-    /** The action does not fit the version. The message is one line for people. */
+    /** Thrown if an action cannot be applied to a version. The message is a single line intended for the user. */
     public static final class Refused extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -28,16 +34,16 @@ public enum RolloutAction {
         }
     }
 
-    /** Name in the admin API. */
+    /** Returns the action's name in the admin API. */
     public String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /**
-     * The state after a person's decision.
+     * Returns the state after an operator has applied this action.
      *
-     * @param state its current version is that of the plan
-     * @param who name of the person's token
+     * @param state the previous state, whose current version must match the plan
+     * @param who the name of the operator's token
      */
     RolloutState apply(RolloutState state, RolloutPlan plan, Entry entry, String who, Instant now) throws Refused {
         ApplicationVersion version = entry.version();
@@ -56,12 +62,15 @@ public enum RolloutAction {
         };
     }
 
-    /** A decision outranks all that its load balancer knew, whatever the clock says. */
+    /** Returns a timestamp for a new decision. It is later than all known decisions, even if the clock is behind. */
     static long timestamp(RolloutState state, Instant now) {
         return Math.max(state.nextTimestamp(), now.toEpochMilli());
     }
 
-    /** Writes tombstones even if no mark is known here, because another load balancer may have one. */
+    /**
+     * Clears all decisions about a version by writing tombstones. The tombstones are written even if no decision is
+     * known here, because another load balancer may have recorded one.
+     */
     private static RolloutState resumed(RolloutState state, ApplicationVersion version, long at) {
         return state.withMark(version, lifted(at)).withRollBack(version, lifted(at));
     }
@@ -75,12 +84,16 @@ public enum RolloutAction {
                 .withStep(ApplicationVersion.NONE, 0, 0);
     }
 
-    /** Lifts no mark of the version: an automatic promotion must not undo a hold or a roll-back that it has not heard of. */
+    /**
+     * Returns the state after a promotion. Earlier decisions about the promoted version are kept. An operator may have
+     * just paused or rolled back that version, and an automatic promotion must not override this.
+     */
     static RolloutState promoted(
             RolloutState state, RolloutPlan plan, ApplicationVersion version, String why, long at, Instant now) {
         RolloutState next = chosen(state, version, at, now);
         for (Entry other : plan.versions()) {
-            // Also those that only the canary kept waiting. They would be the next canary.
+            // Record older waiting versions as replaced too. Otherwise one of them would become the next canary after
+            // this promotion.
             boolean outdated = other.role() == Role.WAITING && other.version().compareTo(version) < 0;
             if (!other.version().equals(version) && (!other.role().waits() || outdated)) {
                 next = next.withMark(other.version(), new Mark(Mark.Kind.REPLACED, why, at));
@@ -90,7 +103,8 @@ public enum RolloutAction {
     }
 
     static RolloutState rolledBack(RolloutState state, ApplicationVersion version, String why, long at) {
-        // The first reason stays, because it may tell what was measured.
+        // If the version was already rolled back, keep the original reason, because it may quote the canary's failure
+        // rate or latency.
         String first = state.mark(version)
                 .filter(mark -> mark.kind() == Mark.Kind.ROLLED_BACK)
                 .map(Mark::why)
@@ -112,7 +126,10 @@ public enum RolloutAction {
         return entry.role() == Role.CANARY ? next.withStep(version, state.stepOf(version), at) : next;
     }
 
-    /** Makes the version current that served before the current one, or serves beside it. */
+    /**
+     * Selects a new current version for a rollback: the previous version, or a version that serves alongside the
+     * current version.
+     */
     private static RolloutState returned(RolloutState state, RolloutPlan plan, long at, Instant now) throws Refused {
         ApplicationVersion current = plan.current();
         Entry before = plan.versions().stream()
@@ -124,7 +141,7 @@ public enum RolloutAction {
                 .orElseThrow(() -> new Refused("no earlier version is running that could replace " + current
                         + "; start one, or promote another version"));
         RolloutState next = chosen(state, before.version(), at, now).withMark(before.version(), lifted(at));
-        // Versions that were replaced together come back together.
+        // Also restore the other versions that were replaced by the same promotion.
         for (ApplicationVersion other : state.marks().keySet()) {
             if (state.isMarked(other, Mark.Kind.REPLACED) && state.mark(other).equals(state.mark(before.version()))) {
                 next = next.withMark(other, lifted(at));

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a load balancer tells the others about the versions of an application.
+ * A load balancer's report to its peers about an application's rollout.
  *
- * @param serving the versions that get its requests
- * @param reach how these do there
- * @param evidence what its own requests have shown since the state last changed; empty if no canary is judged
+ * @param serving the versions to which the sender routes requests
+ * @param reach whether those versions respond to the sender
+ * @param evidence the sender's measurements since the state last changed; empty if no canary is being evaluated
  */
 public record RolloutMessage(
         String application,
@@ -21,24 +21,27 @@ public record RolloutMessage(
         serving = List.copyOf(serving);
     }
 
-    /** Only what outlasts a restart. */
+    /** Creates a message that contains only the persistent state. */
     public RolloutMessage(String application, RolloutState state) {
         this(application, state, List.of(), Reach.UNKNOWN, Optional.empty());
     }
 
-    /** What a load balancer knows about its serving versions. */
+    /** The reachability of the serving versions from one load balancer. */
     public enum Reach {
-        /** They have answered one of its requests lately. */
+        /** The versions have recently responded to a request. */
         ANSWERING,
-        /** None of their endpoints can serve it. This asks the other load balancers to try them. */
+        /**
+         * No endpoint of the serving versions can handle requests. Other load balancers react to this value by probing
+         * those endpoints.
+         */
         STOPPED,
         UNKNOWN
     }
 
     /**
-     * The requests of the current version and of the canary.
+     * The measurements for the current version and the canary.
      *
-     * @param fit whether the canary's endpoints are fit for requests now
+     * @param fit whether all of the canary's endpoints are currently healthy
      */
     public record Evidence(ApplicationVersion version, VersionSample current, VersionSample canary, boolean fit) {}
 }

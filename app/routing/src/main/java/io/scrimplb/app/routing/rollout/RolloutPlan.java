@@ -10,17 +10,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What each version of an application does now.
+ * Assigns a role to each version of an application.
  *
- * @param current the version with which the others have to be compatible
- * @param versions those that serve first, then the others in the order in which they would step in
- * @param split the same for the proxy
+ * @param current the version with which all other versions must be compatible
+ * @param versions the serving versions, followed by the other versions in failover order
+ * @param split the equivalent traffic split for the proxy
  */
 public record RolloutPlan(ApplicationVersion current, List<Entry> versions, SplitSpec split) {
-    /** For an application without versions or without endpoints. */
+    /** The plan for an application that has no versions or no endpoints. */
     public static final RolloutPlan NONE = new RolloutPlan(ApplicationVersion.NONE, List.of(), SplitSpec.NONE);
 
-    /** Why a version waits at a load balancer that has just joined. */
+    /** The reason shown for a waiting version on a load balancer that has just joined. */
     static final String UNDECIDED = "waits until the other load balancers report which version they serve";
 
     public RolloutPlan {
@@ -29,47 +29,50 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
 
     /** Which requests a version gets. */
     public enum Role {
-        /** All that no canary gets. */
+        /** Receives all requests that do not go to a canary. */
         SERVING,
-        /** Those of a share of the clients. */
+        /** Receives the requests of a percentage of the clients. */
         CANARY,
-        /** Those that the preferred version cannot take. */
+        /** Receives the requests that the preferred version cannot handle. */
         SPARE,
-        /** None while another version can serve. */
+        /** Receives no requests as long as another version can serve. */
         WAITING,
-        /** As {@link #WAITING}, because another version was promoted. */
+        /** Another version was promoted in place of this one. This role behaves like {@link #WAITING}. */
         REPLACED,
-        /** None, because it was found to be bad. */
+        /** Receives no requests because it was found to be faulty. */
         ROLLED_BACK,
-        /** It should wait, but the proxy has found that no other version can serve. Only in the status. */
+        /**
+         * A waiting version that the proxy is using because no other version can serve. This role appears only in the
+         * status.
+         */
         STANDING_IN;
 
-        /** Name in the admin API. */
+        /** Returns the role's name in the admin API. */
         public String label() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
 
-        /** Whether it must not serve beside the current version. */
+        /** Returns whether a version with this role must not serve alongside the current version. */
         public boolean waits() {
             return this == WAITING || this == REPLACED || this == ROLLED_BACK;
         }
     }
 
     /**
-     * One version.
+     * The role of one version.
      *
-     * @param percent share of the clients of a canary; else 0
-     * @param held whether a person keeps it from getting more clients
-     * @param why completes a sentence that begins with the version, such as {@code waits, because …}
+     * @param percent a canary's percentage of the clients; otherwise 0
+     * @param held whether an operator has stopped the version from getting more clients
+     * @param why an explanation worded to follow the version number, such as {@code waits, because …}
      */
     public record Entry(ApplicationVersion version, int endpoints, Role role, int percent, boolean held, String why) {
-        /** One sentence about it, without a full stop. */
+        /** Returns a sentence that describes this version's role, without a final period. */
         public String sentence() {
             return version + " " + why;
         }
     }
 
-    /** Empty if no endpoint has that version. */
+    /** Returns the entry for a version, or empty if no endpoint has that version. */
     public Optional<Entry> entry(ApplicationVersion version) {
         return versions.stream()
                 .filter(entry -> entry.version().equals(version))
@@ -85,7 +88,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         return Optional.empty();
     }
 
-    /** The versions that get requests. */
+    /** Returns the versions that receive requests. */
     List<ApplicationVersion> serving() {
         return versions.stream()
                 .filter(entry -> !entry.role().waits())
@@ -93,19 +96,19 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
                 .toList();
     }
 
-    /** Whether versions run, but none may serve until a person does something. */
+    /** Returns whether versions are running but none may serve until an operator intervenes. */
     public boolean isBlocked() {
         return !versions.isEmpty()
                 && versions.stream()
                         .allMatch(entry -> entry.role().waits() && !entry.why().equals(UNDECIDED));
     }
 
-    /** Whether a version waits. False if it is not known. */
+    /** Returns whether a version is waiting. Returns false for an unknown version. */
     public boolean keepsWaiting(ApplicationVersion version) {
         return entry(version).filter(entry -> entry.role().waits()).isPresent();
     }
 
-    /** Whether a version waits, or gets only a share of the clients. False if it is not known. */
+    /** Returns whether a version is waiting or is a canary. Returns false for an unknown version. */
     public boolean holdsBack(ApplicationVersion version) {
         return entry(version)
                 .filter(entry -> entry.role().waits() || entry.role() == Role.CANARY)
@@ -113,9 +116,10 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * The plan as the status shows it while versions that wait serve, because the others cannot.
+     * Returns a copy of this plan for the status display. A waiting version may be serving requests because no other
+     * version can. The copy gives such versions the role {@code STANDING_IN}.
      *
-     * @param serving those versions, as they are announced
+     * @param serving the announced version strings of the versions that are actually serving
      */
     public RolloutPlan withStandIns(Set<String> serving) {
         String why = "serves temporarily, because the endpoints of " + current + " are unavailable";
@@ -130,7 +134,10 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
                 split);
     }
 
-    /** The versions that do something else than in an earlier plan. */
+    /**
+     * Returns the versions that have changed since an earlier plan. The comparison covers each version's role, its
+     * canary percentage, and whether an operator has put it on hold.
+     */
     public List<Entry> changesSince(RolloutPlan before) {
         Map<ApplicationVersion, Entry> known = new HashMap<>();
         before.versions.forEach(entry -> known.put(entry.version(), entry));

@@ -19,9 +19,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Derives one plan. It depends on the plan before only while the state's current version is missing. */
+/**
+ * Computes a rollout plan. The rollout state names a current version. The previous plan affects the result only while
+ * that version is missing.
+ */
 final class RolloutPlanner {
-    /** Versions that pass the gate, and versions that may step in. Backends choose their number, and each pair has to be compared. */
+    /**
+     * Maximum number of versions that may serve together. The same limit applies to fallback versions. It is needed
+     * because backends can announce many versions, and every pair must be compared.
+     */
     static final int MAX_VERSIONS = 16;
 
     private final RolloutState state;
@@ -37,8 +43,9 @@ final class RolloutPlanner {
     }
 
     /**
-     * @param offered each version once, the lowest first; not empty
-     * @param elsewhere versions that serve at other load balancers count as if they ran here too
+     * @param offered the distinct versions in ascending order; must not be empty
+     * @param elsewhere what the other load balancers report. A version that serves on one of them is treated as running
+     *     here too
      */
     static RolloutPlan plan(
             RolloutState state, List<OfferedVersion> offered, PeerReports.Summary elsewhere, RolloutPlan before) {
@@ -62,18 +69,19 @@ final class RolloutPlanner {
                         Comparator.comparing((ApplicationVersion version) -> !version.equals(current))
                                 .thenComparing(successors(state, current))))
                 .forEach(planner::admit);
-        // While a version serves that this load balancer does not reach, no waiting one may stand in for it here.
+        // Allow fallback to a standby version only if the serving versions have really stopped. If a peer can still
+        // reach one of them, it is still running.
         boolean standIns = !planner.admitted.removeIf(OfferedVersion::isElsewhere) && !elsewhere.onlyUnreachable();
         if (!planner.admitted.isEmpty()) {
             planner.divide();
         }
-        // Ignore the pin while no version serves. The filters of a waiting version apply then, and they may give less
-        // protection.
+        // The "pin" setting lets a client request a specific version. Disable pinning while no version is serving.
+        // During that time the application uses the filters of a standby version, which may give weaker protection.
         Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
         return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin);
     }
 
-    /** A plan in which all versions wait. */
+    /** Returns a plan in which all versions wait. */
     static RolloutPlan undecided(RolloutState state, List<OfferedVersion> offered) {
         RolloutPlanner planner = new RolloutPlanner(state, state.current());
         offered.forEach(one -> planner.keep(one, Role.WAITING, RolloutPlan.UNDECIDED));
@@ -86,18 +94,24 @@ final class RolloutPlanner {
         return new RolloutPlan(current, all, split(standIns, servesElsewhere, pin));
     }
 
-    /** That of the highest version that has one, since a version that waits may bring it. */
+    /**
+     * Returns the {@code pin} setting, which lets clients request a specific version. If several versions define it,
+     * the highest version wins. Versions that are not serving yet count too, because a new version may introduce the
+     * setting.
+     */
     private static Optional<HashKey> pin(List<OfferedVersion> offered) {
         return offered.stream().flatMap(one -> one.settings().pin().stream()).reduce((lower, higher) -> higher);
     }
 
-    /** The version that should be the current one comes first. One that serves already goes on. */
+    /** Orders the candidates for the current version, best first. Versions that are already serving are preferred. */
     private static Comparator<ApplicationVersion> heirs(
             RolloutState state, RolloutPlan before, Set<ApplicationVersion> servedElsewhere) {
         Set<ApplicationVersion> served = new HashSet<>(before.serving());
-        // If the load balancers differ, they have to come to the same result, so none may prefer its own past.
+        // Check whether a peer serves a version that this load balancer does not. If so, the ordering must not favor
+        // the previous local choice, or each load balancer would keep its own.
         boolean agreed = !served.addAll(servedElsewhere);
-        // Endpoints without a version are compatible with all, so they could not tell which version was there first.
+        // Rank unversioned endpoints last if a numbered version was serving. They are compatible with every version, so
+        // making them current would lose the record of which numbered version came first.
         boolean versioned = before.versions().stream()
                 .anyMatch(entry -> entry.role() == Role.SERVING
                         && !entry.version().equals(ApplicationVersion.NONE)
@@ -110,7 +124,11 @@ final class RolloutPlanner {
                 .thenComparing(successors(state, state.current()));
     }
 
-    /** Those without a decision first, of these the ones in the same line. Then the higher versions upwards, then the lower ones downwards. */
+    /**
+     * Orders the versions that could take over from a given version. Versions that have not been put on hold, replaced
+     * or rolled back come first. Next, versions in the same release line are preferred. Finally, higher versions are
+     * tried in ascending order, followed by lower versions in descending order.
+     */
     private static Comparator<ApplicationVersion> successors(RolloutState state, ApplicationVersion of) {
         return Comparator.comparing((ApplicationVersion version) ->
                         state.mark(version).map(mark -> mark.kind().ordinal()).orElse(-1))
@@ -170,7 +188,8 @@ final class RolloutPlanner {
         admitted.sort(Comparator.comparing(OfferedVersion::version).reversed());
         List<OfferedVersion> canaries = admitted.stream()
                 .filter(one -> !one.version().equals(current) && one.settings().hasCanary())
-                // If the current version is out of reach, one has to take all clients.
+                // Keep at least one version out of the canary list, to serve the remaining clients. The current version
+                // normally does that, but it may be unreachable.
                 .limit(admitted.size() - 1L)
                 .toList();
         RolloutSettings.Prefer prefer =
@@ -192,7 +211,7 @@ final class RolloutPlanner {
         }
     }
 
-    /** @param lower further versions that would be a canary */
+    /** @param lower the other canary candidates, which have to wait */
     private void addCanary(OfferedVersion canary, List<OfferedVersion> lower) {
         canaryKey = canary.settings().canaryKey();
         int percent = canary.settings().canary(state.stepOf(canary.version())).orElseThrow();

@@ -12,12 +12,14 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /**
- * What the load balancers remember about the versions of an application. Each part is a last-writer-wins register with its own timestamp, so
- * a decision on one side of a partition undoes no other decision on the other side. Timestamps are milliseconds of the hybrid logical clock.
+ * The replicated rollout state of an application. Each part is a last-writer-wins register with its own timestamp, so a
+ * decision on one side of a partition does not undo an unrelated decision on the other side. Timestamps are
+ * milliseconds of the hybrid logical clock.
  *
- * @param decidedAt timestamp of the last decision of a person; 0 for none
- * @param marks which versions are held or replaced; at most {@link #MAX_MARKS}
- * @param rollBacks which versions are rolled back; at most {@link #MAX_MARKS}. Kept apart, so that no other mark can overwrite a roll-back
+ * @param decidedAt the timestamp of the latest operator decision, or 0
+ * @param marks the held and replaced versions; at most {@link #MAX_MARKS}
+ * @param rollBacks the rolled-back versions; at most {@link #MAX_MARKS}. They are stored separately so that no other
+ *     mark can overwrite a rollback
  */
 public record RolloutState(
         long decidedAt,
@@ -25,10 +27,13 @@ public record RolloutState(
         Step step,
         SortedMap<ApplicationVersion, Mark> marks,
         SortedMap<ApplicationVersion, Mark> rollBacks) {
-    /** A guess gives way to whatever another load balancer knows. */
+    /** The timestamp of a guessed current version, which loses to any choice known to another load balancer. */
     static final long GUESSED = Long.MAX_VALUE;
 
-    /** With more, the oldest is forgotten. */
+    /**
+     * Maximum number of versions in each of the maps {@code marks} and {@code rollBacks}. The oldest decision is
+     * evicted first.
+     */
     public static final int MAX_MARKS = 32;
 
     private static final Comparator<Mark> LATER_MARK =
@@ -41,15 +46,18 @@ public record RolloutState(
     public static final RolloutState UNKNOWN = first(ApplicationVersion.NONE, GUESSED);
 
     /**
-     * The current version, with which the others have to be compatible.
+     * The choice of the current version, with which all other versions must be compatible.
      *
-     * @param at timestamp of the last promotion or roll-back that chose a version; 0 for none. Stays when another version takes over by itself
-     * @param since when the version became the current one; {@link #GUESSED} if it is only the lowest of those that were found
+     * @param at the timestamp of the latest promotion or rollback that chose a version, or 0. It does not change when
+     *     another version takes over automatically
+     * @param since when the version became current, or {@link #GUESSED} if it was chosen only for being the lowest
+     *     known version
      */
     public record Choice(ApplicationVersion version, long at, long since) {
         /**
-         * The later decision wins. After the same one, the version that has been current for longer wins: a load balancer that was cut off from
-         * it must not end it for all.
+         * Ranks two choices of the current version. The choice from the later promotion or rollback wins. On a tie, the
+         * version that has been current longer wins. This prevents a load balancer that lost contact with the current
+         * version, and failed over to another, from imposing its failover on the whole cluster.
          */
         static final Comparator<Choice> BETTER = Comparator.comparingLong(Choice::at)
                 .thenComparing(Choice::since, Comparator.reverseOrder())
@@ -62,31 +70,34 @@ public record RolloutState(
     /**
      * A decision about a version.
      *
-     * @param why who decided it, or what was seen; completes a sentence about the version
-     * @param automatic whether it is a roll-back that no person has decided
+     * @param why who made the decision or what was measured, worded to complete a sentence about the version
+     * @param automatic whether this is an automatic rollback
      */
     public record Mark(Kind kind, String why, long at, boolean automatic) {
         public Mark(Kind kind, String why, long at) {
             this(kind, why, at, false);
         }
 
-        /** In the order in which such versions take over if no other can serve. */
+        /**
+         * The kinds of decision about a version. The order of the constants matters: when no other version can serve,
+         * it determines which of the marked versions takes over first.
+         */
         public enum Kind {
-            /** A tombstone: earlier marks no longer count. */
+            /** A tombstone that cancels earlier decisions about the version. */
             LIFTED,
-            /** It gets no more clients than it has as a canary, or none. */
+            /** The version keeps its current canary share, or gets no clients if it is not a canary. */
             HELD,
             /** Another version was promoted. */
             REPLACED,
-            /** It never takes over. */
+            /** The version was rolled back. It gets no requests, even if no other version can serve. */
             ROLLED_BACK
         }
     }
 
     public RolloutState {
         marks = newest(marks, LATER_MARK);
-        // Each promotion leaves a tombstone, and those must not push a roll-back out. Nor must failing canaries push
-        // out that of a person.
+        // Limit the number of rollback entries. Evict tombstones first; they pile up because every promotion adds one.
+        // Evict an operator's rollbacks last, so that a series of automatic rollbacks cannot push them out.
         rollBacks = newest(
                 rollBacks,
                 Comparator.comparing(Mark::kind)
@@ -124,7 +135,10 @@ public record RolloutState(
         return choice.since() == GUESSED;
     }
 
-    /** The decision that holds for a version. */
+    /**
+     * Returns the decision currently in effect for a version: on hold, replaced or rolled back. Returns empty if there
+     * is none.
+     */
     Optional<Mark> mark(ApplicationVersion version) {
         return inForce(rollBacks, version).or(() -> inForce(marks, version));
     }
@@ -137,28 +151,28 @@ public record RolloutState(
         return mark(version).filter(mark -> mark.kind() == kind).isPresent();
     }
 
-    /** Whether a person has promoted or resumed a version, or rolled back to it, later than a timestamp. */
+    /** Returns whether an operator has promoted, resumed or rolled back to a version after the given timestamp. */
     public boolean isAskedFor(ApplicationVersion version, long after) {
         Mark mark = marks.get(version);
         return mark != null && mark.kind() == Mark.Kind.LIFTED && mark.at() > after;
     }
 
-    /** Whether another version was promoted in place of this one. */
+    /** Returns whether another version was promoted in place of the given version. */
     public boolean isReplaced(ApplicationVersion version) {
         return isMarked(version, Mark.Kind.REPLACED);
     }
 
-    /** Number of steps that a version has passed. */
+    /** Returns the number of canary steps that a version has passed. */
     int stepOf(ApplicationVersion version) {
         return step.canary().equals(version) ? step.passed() : 0;
     }
 
-    /** Whether there is more to remember than the current version. */
+    /** Returns whether the state records any decision about a version or any canary progress. */
     boolean hasDecisions() {
         return step.passed() > 0 || !marks.isEmpty() || !rollBacks.isEmpty();
     }
 
-    /** The lowest timestamp that outranks all decisions in this state. */
+    /** Returns the lowest timestamp that is later than all decisions in this state. */
     long nextTimestamp() {
         long latest = Math.max(decidedAt, Math.max(choice.at(), step.at()));
         return 1
@@ -167,7 +181,10 @@ public record RolloutState(
                         .reduce(latest, Math::max);
     }
 
-    /** The later one of each mark and of the steps. The current version stays, because its choice depends on which versions run. */
+    /**
+     * Merges two states, keeping the later decision about each version and the later canary step. The current version
+     * is not merged, because choosing it requires knowing which versions are running.
+     */
     RolloutState merge(RolloutState other) {
         return new RolloutState(
                 Math.max(decidedAt, other.decidedAt),
@@ -188,7 +205,7 @@ public record RolloutState(
         return new RolloutState(decidedAt, next, step, marks, rollBacks);
     }
 
-    /** A version has become the current one without a decision. */
+    /** Returns the state after a version has become current without an explicit decision. */
     RolloutState takenOverBy(ApplicationVersion version, Instant now) {
         if (isGuess()) {
             return with(new Choice(version, choice.at(), now.toEpochMilli()));
@@ -198,7 +215,12 @@ public record RolloutState(
                 : with(new Choice(version, choice.at(), Math.max(now.toEpochMilli(), choice.since() + 1)));
     }
 
-    /** @param at 0 unless a person decides, so that the step loses to all that persons decide at the same time */
+    /**
+     * Returns a copy that records how many steps a canary has passed.
+     *
+     * @param at the timestamp of the operator's decision. Pass 0 for an automatic step, so that it loses to any
+     *     concurrent operator decision
+     */
     RolloutState withStep(ApplicationVersion version, int passed, long at) {
         return new RolloutState(
                 decidedAt, choice, new Step(version, passed, Math.max(at, step.at() + 1)), marks, rollBacks);

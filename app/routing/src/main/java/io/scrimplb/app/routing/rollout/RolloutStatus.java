@@ -5,10 +5,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The versions of an application as the status shows them.
+ * The rollout status of an application.
  *
- * @param progress why an automatic roll-out does not move yet, as a sentence about the canary; empty if there is none
- * @param remembered the current version, and those that would not start afresh if they were announced again; by their texts
+ * @param progress a sentence that explains why the canary's automatic rollout has not advanced; empty if there is no
+ *     automatic rollout
+ * @param remembered the recorded state of the current version and of earlier versions, keyed by version string. For
+ *     example, a stopped version is listed as rolled back if that would still apply when it starts again
  */
 public record RolloutStatus(RolloutPlan plan, Optional<String> progress, Map<String, VersionState> remembered) {
     public static final RolloutStatus NONE = new RolloutStatus(RolloutPlan.NONE, Optional.empty(), Map.of());

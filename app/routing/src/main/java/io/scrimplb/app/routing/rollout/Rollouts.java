@@ -16,42 +16,48 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The versions of all applications, as one load balancer knows them. Only for one thread, except {@link #isActive}. */
+/** One load balancer's view of the rollouts of all applications. Not thread-safe, except for {@link #isActive}. */
 public final class Rollouts {
-    /** Applications that nobody offers here, but that are remembered. Those with the latest decisions of persons stay. */
+    /**
+     * Maximum number of rollouts kept for applications that no source offers to this load balancer. At the limit, the
+     * rollouts with the most recent operator decisions are kept.
+     */
     static final int MAX_EXPECTED = 1_000;
 
     private final Map<String, Rollout> known = new HashMap<>();
 
-    /** Applications in {@link #known} that nobody offers here, and for how long. */
+    /** The applications in {@link #known} that are not offered here, and how long each has been without offers. */
     private final Map<String, Duration> expected = new HashMap<>();
 
     private volatile boolean active;
     private boolean asking;
     private Runnable onServingChanged = () -> {};
 
-    /** Tells how requests went. */
+    /** Supplies request measurements and endpoint health for each version. */
     @FunctionalInterface
     public interface Traffic {
-        /** The requests to a version that have ended since the last tick. */
+        /** Returns a sample of the requests to a version that have finished since the previous tick. */
         VersionSample take(String application, ApplicationVersion version);
 
-        /** A tick has asked all its questions. Returns whether requests are being measured, so that another tick has to follow. */
+        /**
+         * Called at the end of a tick. Returns whether measurements are in progress, in which case another tick must
+         * follow.
+         */
         default boolean endTick() {
             return false;
         }
 
-        /** Whether no endpoint of a version is ejected or unhealthy. */
+        /** Returns true if none of a version's endpoints is ejected or unhealthy. */
         default boolean isFit(String application, ApplicationVersion version) {
             return true;
         }
 
-        /** Whether this load balancer has found that no endpoint of a version can serve. */
+        /** Returns whether this load balancer has found that none of a version's endpoints can serve. */
         default boolean hasStopped(String application, ApplicationVersion version) {
             return false;
         }
 
-        /** Number of requests to the present endpoints of a version that have ended without a failure. */
+        /** Returns the number of successful requests to a version's current endpoints. */
         default long goodResponses(String application, ApplicationVersion version) {
             return 0;
         }
@@ -59,7 +65,7 @@ public final class Rollouts {
         /** Sends a request to the serving versions. The result shows in {@link #hasStopped} or {@link #takeProbeAnswer}. */
         default void probe(String application) {}
 
-        /** Whether a probe was answered since the last call. */
+        /** Returns whether a probe has received a response since the previous call. */
         default boolean takeProbeAnswer(String application) {
             return false;
         }
@@ -68,22 +74,27 @@ public final class Rollouts {
         default void onNews(Runnable listener) {}
     }
 
-    /** @param listener runs when {@link #plan} lets other versions serve. It must not call this object */
+    /** @param listener called when {@link #plan} changes the serving versions; must not call back into this object */
     public void onServingChanged(Runnable listener) {
         onServingChanged = listener;
     }
 
-    /** @param waits whether this load balancer has just joined others and waits for their state. Meanwhile no version begins to serve */
+    /**
+     * Sets whether this load balancer has just joined and is still waiting for its peers' rollout state. While it
+     * waits, no additional version may start serving.
+     *
+     * @param waits true when the wait begins, false when it ends
+     */
     public void asking(boolean waits) {
         asking = waits;
         known.values().forEach(rollout -> rollout.asking(waits));
     }
 
     /**
-     * Takes the versions that an application has now, and says what each does. Call it for the {@link #applications} and for all that have
-     * changed, then {@link #keepOnly}.
+     * Updates an application's offered versions and returns its rollout plan. Call this for each of the {@link
+     * #applications} and for every application that has changed, then call {@link #keepOnly}.
      *
-     * @param versions may have the same version several times
+     * @param versions the offered versions, possibly with duplicates
      * @param settled whether all backends in the cluster have announced their applications
      */
     public RolloutPlan plan(String application, List<OfferedVersion> versions, boolean settled, Instant now) {
@@ -102,12 +113,12 @@ public final class Rollouts {
         return rollout.plan();
     }
 
-    /** A live view of the applications that have versions, or had some. */
+    /** Returns a live view of the names of applications that have or had versions. */
     public Set<String> applications() {
         return Collections.unmodifiableSet(known.keySet());
     }
 
-    /** Forgets the applications that are gone, except for what was decided about them. */
+    /** Removes the applications that are not in the given set, but keeps any decisions made about them. */
     public void keepOnly(Set<String> applications, Instant now) {
         for (String name : List.copyOf(known.keySet())) {
             if (!applications.contains(name) && !expected.containsKey(name)) {
@@ -125,7 +136,9 @@ public final class Rollouts {
         known.put(application, rollout);
         expected.put(application, Duration.ZERO);
         if (expected.size() > MAX_EXPECTED) {
-            // Members with join tokens can cause many roll-outs, but no decisions of persons.
+            // The table is full. Evict a rollout without operator decisions if there is one, otherwise the one with the
+            // oldest decision. This keeps a tenant from erasing an operator's promotion or rollback by creating many
+            // rollouts.
             String least = Collections.min(
                     expected.keySet(),
                     Comparator.comparing(
@@ -138,27 +151,27 @@ public final class Rollouts {
         active = true;
     }
 
-    /** What was decided about the versions of an application. */
+    /** Returns an application's rollout state. */
     public RolloutState state(String application) {
         Rollout rollout = known.get(application);
         return rollout == null ? RolloutState.UNKNOWN : rollout.state();
     }
 
-    /** Whether {@link #tick} has anything to do. Callable from any thread. */
+    /** Returns whether {@link #tick} has any work to do. May be called from any thread. */
     public boolean isActive() {
         return active;
     }
 
-    /** Whether another load balancer waits for what the next {@link #tick} finds out. */
+    /** Returns whether a peer is waiting for a probe that the next {@link #tick} will send. */
     public boolean isProbeDue() {
         return known.values().stream().anyMatch(Rollout::isProbeDue);
     }
 
     /**
-     * Lets time pass, and judges canaries. Call it about every second.
+     * Advances the timers and evaluates the canaries. Should be called about once a second.
      *
-     * @param elapsed since the last call, by a clock that is never set
-     * @return whether a {@link #status} has changed
+     * @param elapsed the time since the previous call, measured on a monotonic clock
+     * @return whether any {@link #status} has changed
      */
     public boolean tick(Duration elapsed, Traffic traffic, Instant now) {
         expected.replaceAll((name, time) -> time.plus(elapsed));
@@ -171,9 +184,9 @@ public final class Rollouts {
     }
 
     /**
-     * Forgets what a load balancer served, because it has left the cluster.
+     * Discards the reports of a load balancer that has left the cluster.
      *
-     * @return whether a {@link #status} has changed
+     * @return whether any {@link #status} has changed
      */
     public boolean left(String id) {
         return changes(rollout -> rollout.left(id));
@@ -190,10 +203,10 @@ public final class Rollouts {
     }
 
     /**
-     * Takes what another load balancer says, or what an earlier run of this one has written down.
+     * Merges a message from a peer or from the state saved by a previous run.
      *
-     * @param from id of the load balancer
-     * @return whether a {@link #status} has changed
+     * @param from the sender's ID
+     * @return whether any {@link #status} has changed
      */
     public boolean received(String from, RolloutMessage message) {
         Rollout rollout = known.get(message.application());
@@ -207,13 +220,13 @@ public final class Rollouts {
     }
 
     /**
-     * Takes a person's decision.
+     * Applies an operator's decision.
      *
-     * @param version as the status shows it; empty for endpoints without a version
-     * @param who name of the person's token
-     * @param dryRun whether only to tell the effects
-     * @return the versions that do something else afterwards
-     * @throws RolloutAction.Refused if there is no such version, or the action does not fit it
+     * @param version the version as shown in the status; empty for endpoints without a version
+     * @param who the name of the operator's token
+     * @param dryRun whether to compute the effects without applying them
+     * @return the plan entries that change as a result
+     * @throws RolloutAction.Refused if the version does not exist or the action cannot be applied to it
      */
     public List<Entry> decide(
             String application, RolloutAction action, String version, String who, boolean dryRun, Instant now)
@@ -238,7 +251,7 @@ public final class Rollouts {
         return rollout == null ? RolloutStatus.NONE : rollout.status();
     }
 
-    /** What the other load balancers have not heard yet. */
+    /** Returns the updates that have not been sent to the peers yet, and marks them as sent. */
     public List<RolloutMessage> takeUpdates() {
         List<RolloutMessage> messages = new ArrayList<>();
         for (Rollout rollout : known.values()) {
@@ -249,12 +262,12 @@ public final class Rollouts {
         return messages;
     }
 
-    /** All that the other load balancers have to know, by application. */
+    /** Returns the complete state to share with the peers, sorted by application. */
     public List<RolloutMessage> messages() {
         return messages(Rollout::isWorthSharing).toList();
     }
 
-    /** What the next run of this load balancer could not find out by itself, by application. */
+    /** Returns the state that could not be reconstructed after a restart, sorted by application. */
     public List<RolloutMessage> toSave() {
         return messages(Rollout::isWorthKeeping)
                 .map(message -> new RolloutMessage(message.application(), message.state()))

@@ -3,11 +3,11 @@ package io.scrimplb.app.routing.rollout;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
 
 /**
- * How the requests to a version went.
+ * Request statistics for one version.
  *
- * @param requests attempts that have ended
- * @param failures those with a status of 500 or more, or without a response
- * @param latencies times to the head of the response; must not be changed
+ * @param requests the number of finished attempts
+ * @param failures the number of attempts that got no response or a status of 500 or higher
+ * @param latencies the times until the response headers arrived; must not be modified
  */
 public record VersionSample(long requests, long failures, LatencyDistribution latencies) {
     public static final VersionSample EMPTY = new VersionSample(0, 0, new LatencyDistribution());
@@ -24,12 +24,18 @@ public record VersionSample(long requests, long failures, LatencyDistribution la
         return new VersionSample(requests + other.requests, failures + other.failures, sum);
     }
 
-    /** The same, but requests that ended without a response count as failures, even if their client gave up. Only for HTTP. */
+    /**
+     * Returns a copy that counts every request without a response as a failure, even if the client cancelled it.
+     * Applies only to HTTP.
+     */
     VersionSample countingUnanswered() {
         return new VersionSample(requests, Math.max(failures, requests - latencies.count()), latencies);
     }
 
-    /** From 0 to 1; 0 without requests. A failure may be counted before its request has ended. */
+    /**
+     * Returns the failure rate from 0 to 1, or 0 if there were no requests. The rate is capped because a failure may be
+     * counted before its request finishes.
+     */
     double failureShare() {
         return requests == 0 ? 0 : Math.min(1, (double) failures / requests);
     }

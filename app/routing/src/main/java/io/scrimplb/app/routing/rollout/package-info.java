@@ -1,17 +1,19 @@
 /**
- * Decides which versions of an application serve, and which wait.
+ * Decides which versions of an application receive requests and which must wait.
  *
  * <ul>
- *   <li>{@code RolloutState} is all that has to be remembered: the current version, and what was decided about others. Load balancers
- *       exchange it and merge it part by part.
- *   <li>{@code PeerReports} keeps which versions serve at the other load balancers.
- *   <li>{@code RolloutPlanner} derives a {@link io.scrimplb.app.routing.rollout.RolloutPlan} from these, from the offered versions and from the
- *       settings.
- *   <li>{@code CanaryTrial} collects how a new version does beside the current one, and {@code CanaryJudge} compares them.
- *   <li>{@code Rollout} joins these for one application, and {@link io.scrimplb.app.routing.rollout.Rollouts} has one for each.
+ * <li>{@code RolloutState} holds the persistent state: the current version and the decisions about other versions. Load
+ * balancers exchange it and merge each part separately.
+ * <li>{@code PeerReports} tracks which versions the other load balancers serve.
+ * <li>{@code RolloutPlanner} derives a {@link io.scrimplb.app.routing.rollout.RolloutPlan} from the state, the reports,
+ * the offered versions and the settings.
+ * <li>{@code CanaryTrial} collects measurements for a canary and the current version, and {@code CanaryJudge} compares
+ * them.
+ * <li>{@code Rollout} combines these classes for one application, and {@link io.scrimplb.app.routing.rollout.Rollouts}
+ * holds the rollouts of all applications.
  * </ul>
  *
- * <p>This package has no threads, no I/O and no clock. Everything that it hands out is immutable.
+ * <p>This package has no threads, I/O or clock. All returned values are immutable.
  */
 @NullMarked
 package io.scrimplb.app.routing.rollout;

@@ -10,14 +10,14 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a process knows about itself and the cluster, as {@code /api/v1/status} shows it. On a backend it has no listeners, and only the applications that this backend
- * announces.
+ * The status of a process and its cluster, as returned by {@code /api/v1/status}. A backend reports no listeners and
+ * only the applications that it announces.
  *
- * @param version of the program
+ * @param version the program version
  * @param role {@code lb} or {@code backend}
- * @param uptime since the start of the process
- * @param secured whether members have to authenticate with a secret or a token
- * @param revision of the current routing table; 0 on a backend
+ * @param uptime the time since the process started
+ * @param secured whether members must authenticate with a secret or a token
+ * @param revision the revision of the current routing table; 0 on a backend
  */
 public record AdminStatus(
         String version,

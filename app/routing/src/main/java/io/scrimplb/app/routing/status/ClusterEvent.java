@@ -9,36 +9,36 @@ import io.scrimplb.membership.Role;
 import java.util.Locale;
 
 /**
- * Something that changed in the cluster.
+ * An entry in the cluster's event log.
  *
- * @param kind such as {@code endpoint-ejected}; for programs
- * @param target what has changed
- * @param message one line for people; does not repeat the object
- * @param revision id of the document's revision that a change of the configuration has made; empty for other events
- * @param byTenant whether a tenant's machine can cause it at will
+ * @param kind a machine-readable type, such as {@code endpoint-ejected}
+ * @param target the object that changed
+ * @param message a one-line description that does not repeat the target
+ * @param revision the ID of the document revision created by a configuration change; empty for other events
+ * @param byTenant whether a tenant's machine can trigger the event at will
  */
 public record ClusterEvent(
         Severity severity, String kind, Target target, String message, String revision, boolean byTenant) {
-    /** Longer messages are cut. */
+    /** Longer messages are truncated. */
     private static final int MAX_CHARS = 400;
 
-    /** What a person should do about it. */
+    /** How urgently an event needs attention. */
     public enum Severity {
-        /** Nothing. */
+        /** No action is needed. */
         INFO,
-        /** Look at it soon. */
+        /** An operator should investigate soon. */
         WARNING,
-        /** Clients get errors. */
+        /** Clients are getting errors. */
         ERROR
     }
 
     /**
-     * The object of an event.
+     * The object that an event concerns.
      *
-     * @param object identifies it in the API, such as {@code application blog}
-     * @param label what people call it
-     * @param application the name of the application that is affected, or empty
-     * @param machine the name of the machine that is affected, or empty
+     * @param object the identifier used in the API, such as {@code application blog}
+     * @param label the display name
+     * @param application the name of the affected application, or empty
+     * @param machine the name of the affected machine, or empty
      */
     public record Target(String object, String label, String application, String machine) {
         public static Target named(String object) {
@@ -59,7 +59,10 @@ public record ClusterEvent(
                     member.host());
         }
 
-        /** Any subject other than an application is labelled with the summary, because its kind is an internal name. */
+        /**
+         * Returns the event target for a problem. The label is the application's name if the problem concerns an
+         * application. Otherwise it is the problem's summary, which is more readable than the subject's internal name.
+         */
         public static Target of(Problem problem) {
             return problem.subject().isApplication()
                     ? ofApplication(problem.subject().name())
@@ -97,7 +100,7 @@ public record ClusterEvent(
         return new ClusterEvent(Severity.ERROR, kind, target, message);
     }
 
-    /** A copy that is marked as an event that a tenant's machine can cause at will. */
+    /** Returns a copy marked as an event that a tenant's machine can trigger at will. */
     public ClusterEvent causedByTenant() {
         return new ClusterEvent(severity, kind, target, message, revision, true);
     }

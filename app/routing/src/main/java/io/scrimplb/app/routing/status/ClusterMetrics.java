@@ -8,15 +8,18 @@ import io.scrimplb.membership.Role;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
-/** The meters of the cluster, which load balancers and backends share. Sources are asked at each scrape, on any thread. */
+/**
+ * Registers the cluster metrics common to load balancers and backends. The suppliers are called on each scrape, from
+ * any thread.
+ */
 public final class ClusterMetrics {
     private ClusterMetrics() {}
 
-    /** Adds the number of members by role. */
+    /** Registers gauges for the number of members in each role. */
     public static void members(Metrics metrics, ToIntFunction<Role> count) {
         for (Role role : Role.values()) {
             metrics.gauge(AppMetrics.MEMBERS, () -> count.applyAsInt(role), "role", label(role));
-            // Otherwise, Prometheus does not see the first change of each kind as an increase.
+            // Initialize the counters to zero, or Prometheus would not see the first change as an increase.
             for (MemberEvent event : MemberEvent.values()) {
                 addChanges(metrics, role, event, 0);
             }
@@ -34,7 +37,7 @@ public final class ClusterMetrics {
                         .add(count));
     }
 
-    /** Adds the numbers of refused and dropped messages between members. */
+    /** Registers counters for rejected and dropped cluster messages. */
     public static void messages(Metrics metrics, Supplier<MembershipStats> stats) {
         metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().ignoredMessages(), "reason", "ignored");
         metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().hostileMessages(), "reason", "hostile");

@@ -24,8 +24,8 @@ public record MemberEntry(String id, String name, String host, Role role, String
     }
 
     /**
-     * Returns the backend that shares its machine with this load balancer, so that both are shown as one. Empty unless that machine has
-     * exactly these two processes and the backend works normally.
+     * Returns the backend that runs on this load balancer's machine, so that the two can be shown as one entry. Returns
+     * empty if the machine runs any additional member, or if the backend is absent or not working normally.
      */
     public Optional<MemberEntry> backendBeside(List<MemberEntry> members) {
         if (role != Role.LOAD_BALANCER) {
@@ -37,7 +37,7 @@ public record MemberEntry(String id, String name, String host, Role role, String
         if (others.size() != 1) {
             return Optional.empty();
         }
-        // Two machines may have the same name.
+        // Compare the IP addresses too, because two different machines may have the same name.
         return Optional.of(others.get(0))
                 .filter(other -> other.role == Role.BACKEND
                         && other.state.equals(MemberStatus.Condition.CONFIRMED.label())

@@ -29,7 +29,7 @@ public record ProblemEntry(
         @JsonInclude(Include.NON_DEFAULT) String condition,
         @JsonInclude(Include.NON_DEFAULT) String endpoint,
         @JsonInclude(Include.NON_DEFAULT) List<String> loadBalancers) {
-    /** A problem that leads to the listed one. */
+    /** An underlying cause of the listed problem. */
     public record Cause(String code, String message, String hint) {}
 
     public static ProblemEntry of(Problem problem) {
@@ -50,7 +50,10 @@ public record ProblemEntry(
                 List.of());
     }
 
-    /** Returns this problem as several load balancers report it, with the time at which the first of them noticed it. */
+    /**
+     * Returns a copy that lists the load balancers reporting the problem and the earliest time at which it was
+     * detected.
+     */
     public ProblemEntry withReporters(List<String> names, Instant earliest) {
         return new ProblemEntry(
                 code, object, subject, severity, summary, message, hint, causes, earliest, condition, endpoint, names);
@@ -64,7 +67,7 @@ public record ProblemEntry(
         return Problem.sentence(summary, message, hint);
     }
 
-    /** Returns the problem with the texts that its process has rendered. */
+    /** Converts this entry to a problem, keeping the texts rendered by the reporting process. */
     public Problem toProblem() {
         return new ProblemCode.Received(code, severity, subject.kind(), condition)
                 .about(subject.name(), summary, message, hint)

@@ -1,4 +1,4 @@
-/** What a process reports about itself: the status, its problems as JSON, and events. */
+/** The status, problems and events that a process reports about itself. */
 @NullMarked
 package io.scrimplb.app.routing.status;
 

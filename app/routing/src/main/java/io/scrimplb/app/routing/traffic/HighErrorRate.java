@@ -21,40 +21,49 @@ import java.util.function.Function;
 
 /** Finds applications whose clients get errors although endpoints pass their checks. Not thread-safe. */
 public final class HighErrorRate {
-    /** Share of requests that fail before an application counts as in trouble. */
+    /** The fraction of failed requests at which an application is reported as failing. */
     public static final double FAILING = 0.03;
 
-    /** Errors per second. Fewer say nothing. */
+    /** Minimum number of errors per second. Lower rates are not significant. */
     public static final double FEWEST = 0.2;
 
-    /** Errors within the last seconds with which the problem begins. */
+    /** Number of errors in the last few seconds required to raise a new problem. */
     static final int FIRST_ERRORS = 3;
 
-    /** Without further requests the problem stays for so long, because nothing shows that it is over. */
+    /** How long a problem persists if there are no further requests to show that it is resolved. */
     static final Duration UNREFUTED = Duration.ofMinutes(1);
 
-    /** The errors of an outage are in the rates for so long after its end. */
+    /** How long an application is ignored after an outage, because its rates still include the outage's errors. */
     static final Duration AFTER_OUTAGE = Duration.ofSeconds(10);
 
-    /** Share of the errors that come from one endpoint before it gets the blame. */
+    /** The fraction of all errors that an endpoint must cause to be identified as their source. */
     private static final double BLAMED = 0.8;
 
-    /** Share of its own requests that a blamed endpoint fails. */
+    /**
+     * The fraction of failed requests above which a single endpoint is reported, even if the application's overall
+     * error rate is low. Applies only if that endpoint causes nearly all of the errors.
+     */
     private static final double SICK = 0.1;
 
-    /** Share of the requests that the other endpoints need to get. Without them there is nothing to compare with. */
+    /**
+     * Minimum fraction of requests that the other endpoints must receive before errors are attributed to one endpoint.
+     * With less traffic, their failure rates cannot be compared.
+     */
     private static final double COMPARED = 0.1;
 
-    /** How many times as often as the others a blamed endpoint fails. If all fail alike, the cause is elsewhere. */
+    /**
+     * The factor by which an endpoint's failure rate must exceed that of the other endpoints. If all fail equally, the
+     * cause is elsewhere.
+     */
     private static final double WORSE = 3;
 
-    /** Per second. */
+    /** Requests and errors per second. */
     public record Rates(double requests, double errors) {
         public static Rates of(TrafficStats figures) {
             return new Rates(figures.requestsPerSecond(), figures.errorsPerSecond());
         }
 
-        /** Without the errors of a maintenance, which an operator wants. */
+        /** Returns the rates without the intentional errors caused by maintenance. */
         public Rates unwanted(Map<ErrorCause, Double> causes) {
             return new Rates(requests, errors - causes.getOrDefault(ErrorCause.MAINTENANCE, 0.0));
         }
@@ -122,7 +131,11 @@ public final class HighErrorRate {
         }
     }
 
-    /** In a quiet application the other endpoints often have no request to compare with. The blame stays until one of them fails too. */
+    /**
+     * Returns whether the problem should keep naming the same endpoint as its cause. Identifying a faulty endpoint
+     * requires a comparison with the others, which often have too few requests for that. The earlier result is then
+     * kept as long as only that endpoint has errors.
+     */
     static boolean keepsBlame(
             Problem before, Problem now, ApplicationStatus application, Function<EndpointStatus, Rates> rates) {
         return now.endpoint().isEmpty()
@@ -133,7 +146,10 @@ public final class HighErrorRate {
                         .equals(List.of(before.endpoint()));
     }
 
-    /** The message has no figures, so that it is the same wherever and whenever somebody reads it. */
+    /**
+     * Returns a problem if the error rate is too high. The message contains no figures, so it is the same over time and
+     * on all load balancers.
+     */
     static Optional<Problem> judge(
             ApplicationStatus application,
             Rates all,
@@ -142,7 +158,8 @@ public final class HighErrorRate {
         Rates unwanted = all.unwanted(causes);
         Optional<EndpointStatus> blamed = blamed(application.endpoints(), rates);
         boolean sick = blamed.filter(one -> rates.apply(one).share() > SICK).isPresent();
-        // The errors of one that was just taken out of service are still in the figures.
+        // Report nothing if the failing endpoint has just been taken out of service. The problem is solved, although
+        // the rates still include that endpoint's errors.
         boolean helped = blamed.filter(one -> !one.serves()).isPresent();
         if (unwanted.errors() < FEWEST || helped || (unwanted.share() < FAILING && !sick)) {
             return Optional.empty();
@@ -155,7 +172,7 @@ public final class HighErrorRate {
         Problem problem = blamed.map(
                         endpoint -> ofEndpoint.about(name, endpoint.label()).withEndpoint(endpoint.address()))
                 .or(() -> causes.entrySet().stream()
-                        // An application with a password has errors by clients all the time.
+                        // Ignore client errors, which a password-protected application produces all the time.
                         .filter(cause -> cause.getKey() != ErrorCause.MAINTENANCE
                                 && !cause.getKey().isByClient())
                         .max(Map.Entry.comparingByValue())
@@ -175,7 +192,7 @@ public final class HighErrorRate {
         };
     }
 
-    /** The endpoint from which nearly all errors come, if there are others that work. */
+    /** Returns the endpoint that causes nearly all errors, provided that other endpoints are working. */
     private static Optional<EndpointStatus> blamed(
             List<EndpointStatus> endpoints, Function<EndpointStatus, Rates> rates) {
         double requests =

@@ -10,11 +10,13 @@ import java.util.Optional;
 import java.util.StringTokenizer;
 
 /**
- * The JSON form of {@link TrafficStats}. Percentiles cannot be added up, so load balancers send each other latency
- * histograms, and only API clients get percentiles. The percentiles are absent if there were no requests.
+ * The JSON form of {@link TrafficStats}.
  *
- * @param latencies pairs of a bucket index and its number of requests, such as {@code 17 5 18 1}. It is a string
- *     because parsing a JSON object here would dominate the time needed to read a response
+ * <p>API clients receive latency percentiles, which are absent if there were no requests. Other load balancers receive
+ * a histogram instead, because histograms can be added up and percentiles cannot.
+ *
+ * @param latencies the histogram as pairs of bucket index and request count, such as {@code 17 5 18 1}. A string is
+ *     much faster to parse than a JSON object
  */
 public record TrafficFigures(
         double requestsPerSecond,
@@ -29,7 +31,7 @@ public record TrafficFigures(
 
     private static final double MICROS_PER_SECOND = 1e6;
 
-    /** Returns figures that a load balancer can add to those of others. */
+    /** Returns figures in a form that can be summed across load balancers. */
     public static TrafficFigures forMerging(TrafficStats stats) {
         StringBuilder counts = new StringBuilder();
         for (int bucket = 0; bucket < LatencyDistribution.BUCKETS; bucket++) {
@@ -49,7 +51,7 @@ public record TrafficFigures(
                 Optional.empty());
     }
 
-    /** Adds figures that {@link #forMerging} created, and returns the sum as a client gets it. */
+    /** Sums figures created by {@link #forMerging}, and returns the total in the form sent to API clients. */
     public static TrafficFigures sum(Iterable<TrafficFigures> parts) {
         TrafficStats sum = new TrafficStats();
         for (TrafficFigures part : parts) {
@@ -90,7 +92,8 @@ public record TrafficFigures(
             }
             return distribution;
         } catch (NumberFormatException | NoSuchElementException e) {
-            // The text comes from a load balancer of another version. Its other figures still count.
+            // The histogram comes from a load balancer running a different version. Ignore it, but keep the other
+            // figures.
             return new LatencyDistribution();
         }
     }

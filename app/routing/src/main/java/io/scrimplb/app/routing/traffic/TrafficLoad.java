@@ -11,10 +11,10 @@ import java.util.Map;
  * @param p99Seconds 0 without requests
  */
 public record TrafficLoad(double requestsPerSecond, long inFlight, double p99Seconds) {
-    /** The name of all traffic in {@link #measure}. */
+    /** The key for the total traffic in the result of {@link #measure}. */
     public static final String TOTAL = "";
 
-    /** The traffic of some applications by their names, and {@link #TOTAL}. */
+    /** Returns the traffic of the given applications by name, plus the overall traffic under {@link #TOTAL}. */
     public static Map<String, TrafficLoad> measure(TrafficCounters traffic, List<String> applications) {
         TrafficSample sample = new TrafficSample(traffic, System.nanoTime());
         Map<String, TrafficStats> all = sample.all();

@@ -30,12 +30,12 @@ public final class TrafficSample {
     private final Map<String, Map<String, EndpointCounters>> endpoints = new HashMap<>();
     private final Map<String, ApplicationCounters> applications = new HashMap<>();
 
-    /** @param nowNanos as {@link System#nanoTime()} */
+    /** @param nowNanos the current {@link System#nanoTime()} */
     public TrafficSample(TrafficCounters source, long nowNanos) {
         this(source, nowNanos, name -> true);
     }
 
-    /** @param wanted names of the applications that the sample is about */
+    /** @param wanted selects the applications to include, by name */
     public TrafficSample(TrafficCounters source, long nowNanos, Predicate<String> wanted) {
         this.source = source;
         this.nowNanos = nowNanos;
@@ -65,9 +65,9 @@ public final class TrafficSample {
     }
 
     /**
-     * The requests of clients to an application, or their connections if it has no requests.
+     * Returns an application's request statistics, or its connection statistics if it has no HTTP requests.
      *
-     * @param waiting requests that wait for an endpoint
+     * @param waiting the number of requests waiting for an endpoint
      */
     public TrafficStats application(String name, int waiting) {
         long inFlight = waiting + inFlight(name);
@@ -85,7 +85,7 @@ public final class TrafficSample {
         return new TrafficStats().add(sessions / seconds, errors, inFlight, NO_LATENCIES);
     }
 
-    /** Requests and connections that the endpoints of an application have now. */
+    /** Returns the number of active requests and connections at an application's endpoints. */
     long inFlight(String application) {
         return endpoints.getOrDefault(application, Map.of()).values().stream()
                 .mapToLong(EndpointCounters::inFlight)
@@ -105,7 +105,10 @@ public final class TrafficSample {
         return sum;
     }
 
-    /** The traffic by application, with {@link RequestCounters#NO_APPLICATION} for requests without one. The figures must not be changed. */
+    /**
+     * Returns the traffic by application. Requests that matched no application are under {@link
+     * RequestCounters#NO_APPLICATION}. The values must not be modified.
+     */
     public Map<String, TrafficStats> all() {
         Map<String, Integer> waiting = new HashMap<>();
         source.conditions().forEach(condition -> waiting.put(condition.application(), condition.waiting()));
@@ -120,7 +123,10 @@ public final class TrafficSample {
         return all;
     }
 
-    /** Figures take kilobytes to compute, and in a large cluster most applications have never had a request. */
+    /**
+     * Returns whether an application has never had a request. This is true of most applications in a large cluster, and
+     * skipping them saves kilobytes of allocation each.
+     */
     private boolean isUnused(String name) {
         for (RequestCounters counters : requests.getOrDefault(name, List.of())) {
             if (counters.requests() > 0) {
@@ -136,28 +142,28 @@ public final class TrafficSample {
         return counters == null || counters.requests() == 0;
     }
 
-    /** Sets which requests of an application are slow; 0 changes nothing. */
+    /** Sets the latency threshold for an application's slow requests. A value of 0 leaves it unchanged. */
     public void slowFrom(String application, long nanos) {
         if (nanos > 0) {
             requests.getOrDefault(application, List.of()).forEach(counters -> counters.setSlow(nanos));
         }
     }
 
-    /** All traffic, also requests without an application. */
+    /** Returns the total traffic, including requests that matched no application. */
     public TrafficStats total() {
         TrafficStats sum = new TrafficStats();
         all().values().forEach(sum::add);
         return sum;
     }
 
-    /** Client connections. */
+    /** Returns the number of client connections. */
     public long connections() {
         return source.listeners().stream()
                 .mapToLong(ListenerCounters::connections)
                 .sum();
     }
 
-    /** Errors of an application in a second, by cause. Causes without errors are missing. */
+    /** Returns an application's errors per second, by cause. Causes with no errors are omitted. */
     public Map<ErrorCause, Double> errors(String application) {
         Map<ErrorCause, Double> errors = new TreeMap<>();
         for (ErrorCause cause : ErrorCause.values()) {

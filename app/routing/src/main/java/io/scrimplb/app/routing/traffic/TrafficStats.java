@@ -58,7 +58,7 @@ public final class TrafficStats {
         return inFlight;
     }
 
-    /** Not a copy. */
+    /** Returns the internal latency distribution without copying it. */
     public LatencyDistribution latencies() {
         return latencies;
     }

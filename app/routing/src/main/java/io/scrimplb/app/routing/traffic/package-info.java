@@ -1,4 +1,4 @@
-/** Reads the counters of the proxy as rates, latencies and error rates. */
+/** Derives request rates, latencies and error rates from the proxy's counters. */
 @NullMarked
 package io.scrimplb.app.routing.traffic;
 

@@ -25,18 +25,21 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
-/** Where a backend finds its applications: for its tunnels, and for its own checks. Thread-safe. */
+/**
+ * Determines the addresses at which a backend connects to its applications, for tunnels and local health checks.
+ * Thread-safe.
+ */
 public final class ApplicationAddresses {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
     private static final InetAddress LOOPBACK6 = IpLiteral.parse("::1").orElseThrow();
 
-    /** A tunnel names a host by so many bits of a hash. */
+    /** Number of hash bits that identify a host in a tunnel. */
     private static final int HOST_NUMBER_BITS = 48;
 
     /**
-     * @param ports the plain ones for TCP
-     * @param udpPorts the same for UDP
-     * @param own the endpoints that have addresses of their own, by what a tunnel asks for
+     * @param ports the TCP ports of endpoints that have no address of their own
+     * @param udpPorts the UDP ports of such endpoints
+     * @param own the endpoints that have their own address, by tunnel target
      */
     private record Announced(
             List<InetAddress> hosts,
@@ -49,7 +52,10 @@ public final class ApplicationAddresses {
     private final Supplier<Optional<InetSocketAddress>> admin;
     private final Role role;
 
-    /** Assumed until a view says otherwise, so that the first announcement is right where it matters. */
+    /**
+     * Whether a load balancer runs on this machine. Starts as true, so that an announcement made before the first
+     * cluster view also works for a local load balancer.
+     */
     private volatile boolean besideLoadBalancer = true;
 
     private volatile IntPredicate ownPorts = port -> false;
@@ -57,8 +63,9 @@ public final class ApplicationAddresses {
             new Announced(List.of(LOOPBACK), Set.of(), Set.of(), Map.of(), Instant.now());
 
     /**
-     * @param configured {@code advertise-address}
-     * @param admin this backend's admin address, which asks for no token on loopback and so is never offered
+     * @param configured the value of {@code advertise-address}
+     * @param admin this backend's admin address. It must never be exposed as an application, because it accepts
+     *     loopback connections without a token
      */
     public ApplicationAddresses(
             Role role, Optional<InetAddress> configured, Supplier<Optional<InetSocketAddress>> admin) {
@@ -68,7 +75,7 @@ public final class ApplicationAddresses {
     }
 
     /**
-     * Takes what the backend offers now.
+     * Updates the addresses from the backend's current announcement.
      *
      * @param own this host's address in the cluster
      */
@@ -92,8 +99,10 @@ public final class ApplicationAddresses {
     }
 
     /**
-     * The number by which a tunnel names the host of an endpoint; 0 for the backend itself. It depends on nothing else that is announced. And
-     * a load balancer that has not heard of a change cannot reach another container that has got the same address.
+     * Returns the number that identifies an endpoint's host in a tunnel, or 0 for the backend's own host.
+     *
+     * <p>The number is a hash of the endpoint's name and address. A new container that reuses an address therefore gets
+     * a different number, and does not receive requests meant for the old one.
      */
     static long hostNumber(Application application) {
         if (application.host() == null) {
@@ -105,12 +114,17 @@ public final class ApplicationAddresses {
                 >>> (Long.SIZE - HOST_NUMBER_BITS);
     }
 
-    /** Sets the ports at which this process serves applications itself. They are on loopback, wherever the others are. */
+    /**
+     * Sets the ports on which this process serves applications itself. These ports are always reached over loopback.
+     */
     public void ownPorts(IntPredicate these) {
         ownPorts = these;
     }
 
-    /** Takes the addresses of the load balancers. Returns whether applications have to be looked for elsewhere now. */
+    /**
+     * Updates the load balancers' addresses, and returns whether the applications' candidate addresses must be
+     * recomputed.
+     */
     public boolean loadBalancersAt(Set<InetAddress> addresses) {
         boolean before = besideLoadBalancer;
         if (role == Role.BACKEND && !addresses.isEmpty()) {
@@ -120,7 +134,10 @@ public final class ApplicationAddresses {
         return before != besideLoadBalancer;
     }
 
-    /** Whether a load balancer connects to the applications itself, so that it has to know at which address of this machine each one listens. */
+    /**
+     * Returns whether a local load balancer connects to the applications directly, and therefore needs to know which
+     * local address each application listens on.
+     */
     public boolean areReachedDirectly(TunnelMode mode) {
         return role == Role.LOAD_BALANCER || (mode == TunnelMode.OFF && besideLoadBalancer);
     }
@@ -132,7 +149,7 @@ public final class ApplicationAddresses {
         }
         boolean elsewhere = PrivateAddresses.isPrivate(current) && !HostAddresses.isLocal(current);
         return switch (mode) {
-            // The own address first, which load balancers on other machines can reach too.
+            // Try this host's address first, because load balancers on other machines can reach it too.
             case OFF ->
                 besideLoadBalancer && !elsewhere && !current.isLoopbackAddress()
                         ? List.of(current, LOOPBACK, LOOPBACK6)
@@ -142,8 +159,9 @@ public final class ApplicationAddresses {
                 configured
                         .filter(other -> PrivateAddresses.isPrivate(other) && !HostAddresses.isLocal(other))
                         .map(List::of)
-                        // The own address first, so that both ways lead to the same application. But never that of a
-                        // NAT.
+                        // Try this host's address before loopback, so that tunnelled and direct connections reach the
+                        // same application. If the advertised address is not local (a NAT gateway, for example), use a
+                        // local private address instead.
                         .orElseGet(() -> List.of(
                                 HostAddresses.isLocal(current) ? current : PrivateAddresses.firstPrivate(),
                                 LOOPBACK,
@@ -151,7 +169,10 @@ public final class ApplicationAddresses {
         };
     }
 
-    /** The addresses at which an endpoint may listen, in the order of trying. Never empty. */
+    /**
+     * Returns the addresses at which an endpoint may be listening, in the order in which to try them. The list is never
+     * empty.
+     */
     public List<InetSocketAddress> of(Application application) {
         int port = application.applicationPort();
         String host = application.host();
@@ -160,7 +181,9 @@ public final class ApplicationAddresses {
                 : List.of(new InetSocketAddress(IpLiteral.parse(host).orElseThrow(), port));
     }
 
-    /** Where a tunnel leads. Empty for everything that is not announced now. */
+    /**
+     * Returns the candidate addresses for a tunnel target, or an empty list if the target is not currently announced.
+     */
     List<InetSocketAddress> offered(TunnelTarget asked) {
         Announced now = announced;
         int port = asked.port();
@@ -174,7 +197,7 @@ public final class ApplicationAddresses {
         return offers(port) ? of(port) : List.of();
     }
 
-    /** The same for a plain port. */
+    /** Returns the candidate addresses for a TCP port on this backend, in the order in which to try them. */
     public List<InetSocketAddress> of(int port) {
         return at(ownPorts.test(port) ? List.of(LOOPBACK) : announced.hosts(), port);
     }
@@ -186,7 +209,7 @@ public final class ApplicationAddresses {
                 .toList();
     }
 
-    /** Whether a tunnel may lead to a TCP port. */
+    /** Returns whether a tunnel may connect to a TCP port. */
     boolean offers(int port) {
         return ownPorts.test(port) || (announced.ports().contains(port) && !isAdminPort(port));
     }
@@ -199,7 +222,7 @@ public final class ApplicationAddresses {
         return admin.get().filter(address -> address.getPort() == port).isPresent();
     }
 
-    /** Announced ports to which no tunnel leads. */
+    /** Returns a problem for each announced port that cannot be tunnelled because it is the admin port. */
     public List<Problem> problems() {
         Announced now = announced;
         return now.ports().stream()

@@ -26,27 +26,34 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The tunnels of a backend, or of a child in a tree: one to each load balancer in its view. Thread-safe. */
+/** Maintains a tunnel from a backend or child load balancer to each load balancer in its cluster view. Thread-safe. */
 public final class OutboundTunnels implements AutoCloseable {
-    /** A load balancer that has left the cluster is dialled for so long. After an outage, its tunnel is back sooner than the cluster. */
+    /**
+     * How long to keep reconnecting the tunnel to a load balancer that has left the cluster. After a network outage,
+     * this restores traffic sooner than waiting for the load balancer to rejoin.
+     */
     private static final Duration ABSENT_FOR = Duration.ofMinutes(10);
 
-    /** For requests that began after the load balancers had reported none. New ones wait for the next run meanwhile. */
+    /**
+     * How long a stopping backend waits for requests that started after the load balancers reported it idle. The wait
+     * is kept short because it delays a restart, during which new requests are queued.
+     */
     private static final Duration LAST_REQUESTS = Duration.ofSeconds(3);
 
     private final TunnelPort port;
     private final Worker worker = Worker.named("own-tunnels");
     private final TunnelAgent agent;
 
-    /** By member id. Guarded by this. */
+    /** The addresses of the load balancers in the cluster, by member ID. Guarded by {@code this}. */
     private Map<String, InetSocketAddress> present = Map.of();
 
-    /** Since when. Guarded by this. */
+    /** When each absent load balancer left the cluster, by address. Guarded by {@code this}. */
     private final Map<InetSocketAddress, Instant> absent = new HashMap<>();
 
     /**
-     * @param destinations where a target leads that a load balancer asks for. Must not block
-     * @param admin the admin address of this process. No tunnel leads there, nor to that of another one
+     * @param destinations resolves a target requested by a load balancer; must not block
+     * @param admin this process's admin address. Tunnels never connect to it, or to the admin address of another
+     *     process
      */
     public OutboundTunnels(
             TunnelPort port,
@@ -57,7 +64,7 @@ public final class OutboundTunnels implements AutoCloseable {
         agent.refuseEndpoints(new AdminPorts(admin)::contains);
     }
 
-    /** The tunnels of a backend, which lead to its applications. */
+    /** Creates the tunnels of a backend, which connect to its applications. */
     public static OutboundTunnels ofBackend(TunnelPort port, ApplicationAddresses applications) {
         return new OutboundTunnels(
                 port, asked -> new Destination.Sockets(applications.offered(asked)), applications::admin);
@@ -70,8 +77,8 @@ public final class OutboundTunnels implements AutoCloseable {
                     && !member.id().equals(view.self().id())) {
                 InetSocketAddress known = present.get(member.id());
                 InetSocketAddress now = port.addressOf(member);
-                // While the connection of the cluster is down, only the advertised address is known, which may not
-                // work.
+                // Do not replace a known address with the member's advertised one, which may be unreachable from here.
+                // addressOf() falls back to the advertised address while the cluster connection is down.
                 next.put(member.id(), known != null && now.equals(member.address()) ? known : now);
             }
         }
@@ -93,27 +100,30 @@ public final class OutboundTunnels implements AutoCloseable {
         agent.follow(wanted);
     }
 
-    /** Whether a connection to an application comes from a tunnel. */
+    /** Returns whether a tunnel opened the given connection to an application. */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return agent.hasDialled(from, to);
     }
 
-    /** Whether requests come through the tunnels, so that they end with this process. */
+    /** Returns whether requests arrive through the tunnels and would be aborted if this process exited. */
     public boolean isInUse() {
         return agent.isInUse();
     }
 
-    /** Number of load balancers to which a tunnel is open. */
+    /** Returns the number of load balancers with an open tunnel. */
     public int count() {
         return agent.count();
     }
 
-    /** The thread that carries the requests, so that a watchdog can check it. */
+    /** Returns the thread that forwards tunnel traffic, for monitoring by the watchdog. */
     public Executor thread() {
         return agent.thread();
     }
 
-    /** Load balancers in the cluster to which there has been no tunnel for some seconds. */
+    /**
+     * Returns a problem for each tunnel that has been down for several seconds, provided that its load balancer is
+     * still in the cluster.
+     */
     public List<Problem> problems() {
         return problems(Instant.now());
     }
@@ -131,12 +141,12 @@ public final class OutboundTunnels implements AutoCloseable {
         return problems;
     }
 
-    /** Lets the last requests finish. Blocks for a few seconds at most. */
+    /** Waits up to a few seconds for the remaining requests to finish. */
     public void drain() {
         drain(Duration.ZERO);
     }
 
-    /** The same with more time. */
+    /** Waits for the remaining requests to finish, for up to {@code limit} or a few seconds, whichever is longer. */
     public boolean drain(Duration limit) {
         return agent.drain(limit.compareTo(LAST_REQUESTS) > 0 ? limit : LAST_REQUESTS);
     }

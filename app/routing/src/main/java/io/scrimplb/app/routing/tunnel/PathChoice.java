@@ -9,23 +9,28 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Chooses between the tunnel and the direct way for each endpoint of one backend. An endpoint begins in the tunnel, and goes direct when it
- * has accepted a direct connection. It returns to the tunnel when it answers only there. Other endpoints never move it, because it would
- * get another address and lose its state.
+ * Chooses between the tunnel and a direct connection for each endpoint of one backend. Not thread-safe.
  *
- * <p>An application sees each probe that succeeds. So an endpoint that has answered is probed again only while its requests fail. Not
- * thread-safe.
+ * <p>An endpoint starts on the tunnel. It switches once a test connection (a probe) reaches it directly, and switches
+ * back if it responds only through the tunnel. Other endpoints do not switch with it, because a switch changes an
+ * endpoint's address and discards its state.
  *
- * @param <E> names an endpoint
+ * <p>A directly reachable endpoint is probed again only while its requests are failing. This spares the application
+ * needless connections.
+ *
+ * @param <E> the type that identifies an endpoint
  */
 final class PathChoice<E> {
-    /** Further endpoints keep to the tunnel: each would have to be probed. */
+    /** Maximum number of endpoints to probe. Further endpoints always use the tunnel. */
     static final int MAX_PROBED = 32;
 
-    /** Between two probes of an endpoint that has not answered directly. While requests fail, it stays at the first pause. */
+    /**
+     * Backoff between probes of an endpoint that is not directly reachable. If an endpoint is reached directly but its
+     * requests are failing, it is probed at the shortest interval of this backoff.
+     */
     private static final Backoff PAUSE = Backoff.ofMillis(2_000, 30_000);
 
-    /** How an endpoint has answered a probe. */
+    /** The result of probing an endpoint. */
     enum Answer {
         DIRECTLY,
         ONLY_THROUGH_TUNNEL,
@@ -45,12 +50,11 @@ final class PathChoice<E> {
         return way != null && way.direct;
     }
 
-    /** Whether any endpoint is reached directly. */
     boolean isAnyDirect() {
         return ways.values().stream().anyMatch(way -> way.direct);
     }
 
-    /** Sets the endpoints that may be reached directly. A new one has to be probed. */
+    /** Sets the endpoints that are candidates for direct connections. New endpoints must be probed first. */
     void endpoints(Set<E> next) {
         ways.keySet().retainAll(next);
         for (E endpoint : next) {
@@ -60,15 +64,15 @@ final class PathChoice<E> {
         }
     }
 
-    /** Forgets the answers, because the backend has another address. */
+    /** Discards all probe results, so that every endpoint uses the tunnel again. */
     void reset() {
         ways.replaceAll((endpoint, before) -> new Way());
     }
 
     /**
-     * The endpoints to probe now. Their next pause begins.
+     * Returns the endpoints to probe now, and starts their next backoff interval.
      *
-     * @param failing whether requests to an endpoint fail on the direct way
+     * @param failing tests whether direct requests to an endpoint are failing
      */
     List<E> due(Predicate<E> failing, long nowNanos) {
         List<E> due = new ArrayList<>();
@@ -84,7 +88,7 @@ final class PathChoice<E> {
         return due;
     }
 
-    /** Returns whether the way of the endpoint has changed. */
+    /** Records a probe result and returns whether the endpoint's path has changed. */
     boolean answered(E endpoint, Answer answer) {
         Way way = ways.get(endpoint);
         if (way == null || answer == Answer.NONE || way.direct == (answer == Answer.DIRECTLY)) {

@@ -17,34 +17,38 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Gives backends their {@link TunnelAddress}. It follows from a backend's rights, name and own address. So all load balancers choose the
- * same one, and a backend gets it again after a restart: cookies, hashes and what operators decided stay valid. A backend that left keeps
- * its address until another needs it, because its tunnel may work while the cluster does not. Not thread-safe.
+ * Assigns a {@link TunnelAddress} to each backend. The address is derived from the backend's rights, name and real
+ * address, so it is the same on all load balancers and across restarts. Cookies, hashes and operator overrides
+ * therefore stay valid. A departed backend keeps its address until another backend needs it, because its tunnel may
+ * still work while its cluster connection is down. Not thread-safe.
  */
 final class TunnelAddresses {
-    /** Backends with tunnels. One that has left makes room. */
+    /** Maximum number of backends with tunnels. At the limit, a departed backend is evicted. */
     static final int MAX_BACKENDS = 1_000;
 
-    /** The same for those whose join tokens allow the same. Each costs some hundred kilobytes. */
+    /** Maximum number of tunnelled backends with identical token rights. Each backend costs a few hundred kilobytes. */
     static final int MAX_OF_ONE_TOKEN = 50;
 
     private record Holder(Member member, InetAddress address, Claims rights) {}
 
     private final Consumer<String> removed;
 
-    /** By member id, the oldest first. */
+    /** The assigned addresses by member ID, oldest first. */
     private final Map<String, Holder> holders = new LinkedHashMap<>();
 
-    /** @param removed gets the {@link TunnelPort#holder} of each backend that loses its address, except to its own next run */
+    /**
+     * @param removed called when a backend loses its address, with that backend's {@link TunnelPort#holder} value. It
+     *     is not called when a backend restarts and gets the same address again
+     */
     TunnelAddresses(Consumer<String> removed) {
         this.removed = removed;
     }
 
     /**
-     * The address of a backend. Empty if there are too many.
+     * Returns a backend's tunnel address, assigning it if necessary. Returns empty if a limit has been reached.
      *
-     * @param rights what its connection proves
-     * @param present ids of the members of the cluster
+     * @param rights the rights verified from the backend's connection
+     * @param present the IDs of the cluster's members
      */
     Optional<InetAddress> of(Member backend, Claims rights, Set<String> present) {
         Holder known = holders.get(backend.id());
@@ -53,7 +57,8 @@ final class TunnelAddresses {
         }
         InetAddress usual = hash(describe(rights) + '\n' + backend.name() + '\n' + AddressText.of(backend.address()));
         Predicate<Holder> alike = holder -> describe(holder.rights()).equals(describe(rights));
-        // Its last run. Never a backend with other rights, whose requests it would get.
+        // If a departed backend has this address, assume that it was this backend's previous run and reuse the address.
+        // The token rights must match, or the new backend could receive another tenant's requests.
         holders.entrySet()
                 .removeIf(last -> last.getValue().address().equals(usual)
                         && alike.test(last.getValue())
@@ -63,7 +68,8 @@ final class TunnelAddresses {
         if (!room) {
             return Optional.empty();
         }
-        // Such as two Raspberry Pis in two homes, both with the default name at the first address.
+        // Resolve collisions, such as two Raspberry Pis in different homes with the same default name and private
+        // address.
         InetAddress address = usual;
         for (int twin = 0; isTaken(address); twin++) {
             address = hash(backend.id() + twin);
@@ -80,7 +86,7 @@ final class TunnelAddresses {
         return holders.values().stream().filter(among).count() < limit || removeAbsent(among, present);
     }
 
-    /** Removes the oldest of them that is not in the cluster. Returns false if there is none. */
+    /** Evicts the oldest matching backend that has left the cluster. Returns false if there is none. */
     private boolean removeAbsent(Predicate<Holder> among, Set<String> present) {
         for (Map.Entry<String, Holder> holder : holders.entrySet()) {
             String id = holder.getKey();
@@ -93,7 +99,7 @@ final class TunnelAddresses {
         return false;
     }
 
-    /** The same for tokens that allow the same, whatever the order of their domains. */
+    /** Returns a canonical string for a set of rights, independent of the order of its domains. */
     private static String describe(Claims rights) {
         return rights.unlimited()
                 ? ""

@@ -25,14 +25,14 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A member of the cluster that asks for a tunnel, as one load balancer knows it. Changed by {@link TunnelledBackends}. */
+/** A load balancer's state for one cluster member that requests a tunnel. Modified by {@link TunnelledBackends}. */
 final class TunnelledBackend {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
 
     /**
-     * The two ways to an endpoint.
+     * Identifies both the direct and the tunnelled path to an endpoint.
      *
-     * @param hostNumber as {@link ApplicationAddresses#hostNumber}
+     * @param hostNumber see {@link ApplicationAddresses#hostNumber}
      */
     record Ways(InetSocketAddress direct, long hostNumber) {
         InetSocketAddress through(InetAddress tunnel) {
@@ -43,10 +43,10 @@ final class TunnelledBackend {
     final Member member;
     final PathChoice<Ways> path = new PathChoice<>();
 
-    /** Empty if there are too many tunnels. */
+    /** The backend's tunnel address, or empty if the tunnel limit has been reached. */
     Optional<InetAddress> address = Optional.empty();
 
-    /** Null while its tunnel is open. */
+    /** When the tunnel went down, or null while it is open. */
     @Nullable
     Instant downSince;
 
@@ -78,13 +78,20 @@ final class TunnelledBackend {
         path.endpoints(candidates);
     }
 
-    /** The direct address is loopback only if both the connection and the address of the backend are those of this host. */
+    /**
+     * Returns whether this backend belongs to the operator and runs on this host. To check the host, it is enough that
+     * the direct address is loopback. That happens only if the backend's source address and its own address are both
+     * local.
+     */
     private boolean isOperatorOnThisHost() {
         return facts.claims().isOperator()
                 && direct.filter(InetAddress::isLoopbackAddress).isPresent();
     }
 
-    /** A backend in a network namespace of its own has networks in which this process has no address. */
+    /**
+     * Returns the announced container networks in which this process has an address. This excludes the networks of a
+     * backend in a separate network namespace.
+     */
     private Set<AddressRange> findSharedNetworks() {
         Set<AddressRange> networks = new HashSet<>();
         for (Application application : announcement.applications()) {
@@ -100,7 +107,11 @@ final class TunnelledBackend {
         return networks;
     }
 
-    /** Such a container needs no probe, because the backend has reached it from this machine. So it never uses the tunnel. */
+    /**
+     * Returns whether an endpoint is a container in a network that this load balancer shares with the backend. Such an
+     * endpoint needs neither a probe nor the tunnel, because the backend runs on this machine and has already reached
+     * the container.
+     */
     private boolean isInSharedNetwork(Application application) {
         NamedEndpoint endpoint = application.endpoint();
         return endpoint != null && endpoint.network() != null && sharedNetworks.contains(endpoint.network());
@@ -118,7 +129,7 @@ final class TunnelledBackend {
         return announcement.leaving();
     }
 
-    /** Whether no endpoint needs the tunnel. */
+    /** Returns true if no endpoint needs the tunnel. */
     boolean isDirect() {
         return isAnyDirect() && announcement.applications().stream().allMatch(one -> !one.hasPort() || isDirect(one));
     }
@@ -128,7 +139,10 @@ final class TunnelledBackend {
                 || ways(application).filter(path::isDirect).isPresent();
     }
 
-    /** Empty if there is no choice. UDP has none, because no probe can show that the direct way works. */
+    /**
+     * Returns the direct and the tunnelled path to an endpoint, or empty if there is nothing to choose between. The
+     * result is always empty for UDP, because a probe cannot verify a direct UDP path.
+     */
     private Optional<Ways> ways(Application application) {
         String own = application.host();
         return direct.filter(backend ->
@@ -141,15 +155,21 @@ final class TunnelledBackend {
     }
 
     /**
-     * Whether an endpoint's own address surely leads to the same host from here as from the backend. On another machine, 172.17.0.2 is
-     * another container. A tenant gains no address that it could not have without one of its own.
+     * Returns whether an endpoint's address is certain to identify the same host here as on the backend. Not every
+     * address does: 172.17.0.2 is a different container on each machine.
+     *
+     * <p>For a tenant, only the backend's own address is accepted. Otherwise a tenant could make the load balancer
+     * connect to arbitrary hosts.
      */
     private boolean meansTheSame(InetAddress host, InetAddress backend) {
         return host.equals(backend)
                 || (isOperatorOnThisHost() && PrivateAddresses.isPrivate(host) && !host.isLinkLocalAddress());
     }
 
-    /** Where {@code auto} may try to reach it. Never a public address, because requests would travel there in clear text. */
+    /**
+     * Returns the address at which tunnel mode {@code auto} may try to reach the backend directly. It is never a public
+     * address, because direct requests are not encrypted.
+     */
     Optional<InetAddress> directAddress() {
         return direct;
     }
@@ -165,16 +185,22 @@ final class TunnelledBackend {
             return Optional.empty();
         }
         if (HostAddresses.isLocal(own) && HostAddresses.isLocal(seen)) {
-            // A child could not tell its parent from other users of this machine.
+            // A child load balancer on this host always uses the tunnel. Over a direct loopback connection, it could
+            // not distinguish its parent from other local users.
             boolean child = announcement.applications().stream().anyMatch(one -> one.branch() != null);
             return child ? Optional.empty() : Optional.of(own.isLoopbackAddress() ? own : LOOPBACK);
         }
-        // If the two differ, there is a NAT, and whatever answers at either address is another machine.
+        // The address that the backend reports must equal the source address of its connection. Otherwise the backend
+        // is behind a NAT, and neither address would reach it.
         return Optional.of(own)
                 .filter(at -> at.equals(seen) && PrivateAddresses.isPrivate(at) && !at.isLinkLocalAddress());
     }
 
-    /** The UDP applications on this machine that have the port of their own listener. The registry cannot see that behind a tunnel. */
+    /**
+     * Returns the UDP applications on this machine whose application port equals their listen port. The application and
+     * the load balancer then compete for the same port. The registry cannot detect this, because it sees only the
+     * tunnel address.
+     */
     List<Application> atOwnListener() {
         List<Application> same = announcement.applications().stream()
                 .filter(one -> !one.protocol().usesTcp()
@@ -188,7 +214,11 @@ final class TunnelledBackend {
                 : List.of();
     }
 
-    /** Whether its tunnel confirms the direct address. Another load balancer may have reported that, from another network. */
+    /**
+     * Returns whether the backend's tunnel comes from the address chosen for direct connections, which confirms that
+     * address. It may have been learned from a load balancer in another network, and the same private address could
+     * belong to a different machine here.
+     */
     boolean isConfirmedBy(TunnelHub.Ends tunnel) {
         return direct.filter(at -> at.isLoopbackAddress()
                         ? HostAddresses.isLocal(tunnel.remote())
@@ -196,7 +226,7 @@ final class TunnelledBackend {
                 .isPresent();
     }
 
-    /** Passes the announcement on, with each endpoint at the address of the way that is in use. */
+    /** Forwards the announcement, rewriting each endpoint's address to match its selected path. */
     void announceTo(MembershipEvents next) {
         List<Application> applications = address.map(tunnel -> announcement.applications().stream()
                         .map(one -> !one.hasPort() || isDirect(one) ? one : through(tunnel, one))
@@ -205,7 +235,8 @@ final class TunnelledBackend {
                         .filter(Application::isClosed)
                         .toList());
         if (isAnyDirect()) {
-            // It keeps its mode, which shows that only this load balancer has proved the address.
+            // Keep the tunnel mode in the announcement. It tells the registry not to share the direct address with
+            // other load balancers, because only this load balancer has verified that address.
             next.announced(
                     member,
                     announcement.via(direct.orElseThrow().getHostAddress(), applications, announcement.tunnel()),

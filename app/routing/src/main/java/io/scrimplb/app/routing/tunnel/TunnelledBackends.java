@@ -39,19 +39,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The backends with tunnels, at a load balancer. Stands between the cluster and the registry, and turns the announcement of such a backend
- * into that of an ordinary one at a {@link io.scrimplb.proxy.spec.TunnelAddress}. Has no thread until the first one comes. Thread-safe.
+ * Manages a load balancer's tunnelled backends. It sits between the cluster and the registry, and rewrites
+ * announcements so that each tunnelled backend looks like an ordinary backend at a {@link
+ * io.scrimplb.proxy.spec.TunnelAddress}. No thread is started until the first tunnelled backend appears. Thread-safe.
  */
 public final class TunnelledBackends implements MembershipEvents, Feature {
-    /** A tunnel that is down for longer is a problem. Opening one takes less. */
+    /**
+     * How long a tunnel must be down before it is reported as a problem. Opening a tunnel takes less time than this.
+     */
     static final Duration MISSING_AFTER = Duration.ofSeconds(5);
 
-    /** Enough for a lost packet, which is sent again after 1 s. */
+    /** Probe timeout. It allows for one lost packet, which is retransmitted after 1 s. */
     private static final Duration CONNECT = Duration.ofMillis(1_500);
 
     private static final Duration TICK = Duration.ofMillis(500);
 
-    /** While nothing is new or fails, only one of so many ticks looks at the backends. */
+    /** Number of ticks between checks of the backends while nothing is changing or failing. */
     private static final int CALM_TICKS = 4;
 
     private static final Logger log = LoggerFactory.getLogger(TunnelledBackends.class);
@@ -61,7 +64,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     private final MembershipEvents next;
     private final TunnelAddresses addresses;
 
-    /** Those in the cluster, by id. */
+    /** The tunnelled backends in the cluster, by member ID. */
     private final Map<String, TunnelledBackend> backends = new HashMap<>();
 
     private List<Member> members = List.of();
@@ -72,7 +75,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     private long calmTicks;
     private boolean closed;
 
-    /** @param next gets views, announcements and troubles */
+    /** @param next receives the cluster views, announcements and problems */
     public TunnelledBackends(ProxyEngine proxy, MembershipEvents next) {
         this.proxy = proxy;
         this.hub = proxy.tunnels();
@@ -135,7 +138,8 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         backend.address.ifPresent(address -> hub.bind(TunnelPort.holder(member), address));
         backend.announceTo(next);
         if (!present.contains(member.id())) {
-            // Its last word came after the view without it, and no other view has to follow.
+            // The announcement arrived after the backend left the view. Remove the backend now, because there may be no
+            // further view change.
             backends.remove(member.id());
         }
         if (!ticking) {
@@ -172,7 +176,10 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         }
     }
 
-    /** The endpoints that may accept no connections. One that is only slow needs no further ones. */
+    /**
+     * Returns the endpoints that may be refusing connections. Endpoints that are merely slow are omitted, because they
+     * do not need probes.
+     */
     private Set<String> failing() {
         return Stream.concat(
                         proxy.failing().stream()
@@ -203,13 +210,18 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         }
         if (!answers.isEmpty()) {
             backend.probing = true;
-            // Not on the event loop that has the last answer, which must not wait for the lock.
+            // Continue on the worker thread, because the event loop that completes the last probe must not block on the
+            // lock.
             var unused = CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
                     .thenRunAsync(() -> probed(backend, direct, answers), worker);
         }
     }
 
-    /** The registry would refuse the address: the connections of such a backend may come through a port that is forwarded there. */
+    /**
+     * Returns whether a backend has a join token and appears to have the same address as another load balancer. This
+     * can happen if it connects through a port that the other load balancer forwards. The registry would reject that
+     * address, so the backend must keep using its tunnel.
+     */
     private boolean isAtOtherLoadBalancer(TunnelledBackend backend) {
         return backend.hasToken()
                 && backend.directAddress().filter(otherLoadBalancers::contains).isPresent();
@@ -250,7 +262,10 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         }
     }
 
-    /** Backends that cannot be reached for want of a tunnel, or whose tunnel leads back here. */
+    /**
+     * Returns problems for backends that are unreachable because they have no working tunnel, or whose tunnel loops
+     * back to this load balancer.
+     */
     synchronized List<Problem> problems(Instant now) {
         List<Problem> problems = new ArrayList<>();
         for (TunnelledBackend backend : backends.values()) {
@@ -279,7 +294,10 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         close();
     }
 
-    /** Asks the backends to connect to the next process. Call it when the cluster port is closed. The tunnels go on working. */
+    /**
+     * Asks the backends to connect to the process that replaces this one. Must be called after the cluster port is
+     * closed. Existing tunnels keep working.
+     */
     @Override
     public synchronized void close() {
         closed = true;

@@ -1,6 +1,6 @@
 /**
- * Who has a tunnel, at which address its applications appear, and when the direct way is safe and works. The tunnels
- * themselves are in {@link io.scrimplb.proxy.tunnel}.
+ * Tracks which backends have tunnels, assigns addresses to their applications, and decides when a direct connection is
+ * safe and usable. The tunnels themselves are implemented in {@link io.scrimplb.proxy.tunnel}.
  */
 @NullMarked
 package io.scrimplb.app.routing.tunnel;

@@ -14,13 +14,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** What a login reads of a request. Valid as long as the {@link FilteredRequest}. */
+/**
+ * A view of the parts of a request that a login needs. Valid only as long as the underlying {@link FilteredRequest}.
+ */
 public final class BrowserRequest {
 
     /** Only the host itself can set a cookie with this prefix, and only by HTTPS (RFC 6265bis, 4.1.3.2). */
     private static final String HOST_ONLY = "__Host-";
 
-    /** A callback keeps its parameters while it waits for the provider. Thousands of others would take 30 times their length. */
+    /**
+     * The only query parameters that are kept from an OpenID Connect callback. Keeping all of them would let a client
+     * tie up memory: a query with thousands of parameters grows to 30 times its size when parsed.
+     */
     private static final Set<String> PARAMETERS = Set.of("code", "state", "iss", "error");
 
     private static final int MAX_PARAMETER_CHARS = 4096;
@@ -47,12 +52,12 @@ public final class BrowserRequest {
         return host;
     }
 
-    /** Scheme and host. Browsers send the cookies of a host to all its ports. */
+    /** Returns the scheme and host. The port is omitted because browsers send a host's cookies to all of its ports. */
     public String site() {
         return scheme() + host;
     }
 
-    /** Scheme, host and port. */
+    /** Returns the scheme, host and port. */
     public String origin() {
         String authority = head.text(head.authorityStart, head.authorityEnd).toLowerCase(Locale.ROOT);
         return scheme() + authority.replaceFirst(secure ? ":443$" : ":80$", "");
@@ -66,17 +71,20 @@ public final class BrowserRequest {
         return head.methodIs(method);
     }
 
-    /** As the client wrote it. */
+    /** Returns the path exactly as the client sent it. */
     public String path() {
         return head.text(head.pathStart, head.pathEnd);
     }
 
-    /** Path and query as the client wrote them. */
+    /** Returns the path and query exactly as the client sent them. */
     public String target() {
         return head.text(head.pathStart, head.targetEnd);
     }
 
-    /** The parameters of a provider's response. Empty if one is repeated, too long or not valid (RFC 6749, 3.1). */
+    /**
+     * Returns the query parameters of the provider's callback. Returns an empty map if any of them is repeated, too
+     * long or invalid (RFC 6749, 3.1).
+     */
     public Map<String, String> parameters() {
         Map<String, String> all = new HashMap<>();
         for (String pair : head.text(Math.min(head.pathEnd + 1, head.targetEnd), head.targetEnd)
@@ -95,7 +103,10 @@ public final class BrowserRequest {
         return all;
     }
 
-    /** Whether a browser asks for a page to show. Only then a redirect to the provider can succeed. */
+    /**
+     * Returns whether this is a browser navigation, which is the only kind of request that can be redirected to the
+     * provider.
+     */
     public boolean navigates() {
 
         return head.methodIs("GET")
@@ -105,7 +116,7 @@ public final class BrowserRequest {
                 && !header("sec-fetch-mode").endsWith("cors");
     }
 
-    /** Whether a page of another origin has made the browser send it. */
+    /** Returns whether a page from another origin initiated this request. */
     public boolean isCrossOrigin() {
         String site = header("sec-fetch-site");
         String origin = header("origin");
@@ -116,7 +127,10 @@ public final class BrowserRequest {
         return String.join(",", head.values(name));
     }
 
-    /** Finds the cookies that begin with a text, and returns the rest of each. By HTTPS, only those with the prefix count. */
+    /**
+     * Returns the cookies that start with {@code beginning}, with that prefix removed. Over HTTPS, only {@code __Host-}
+     * cookies are considered.
+     */
     public List<String> cookies(String beginning, int limit) {
         String wanted = (secure ? HOST_ONLY : "") + beginning;
         List<String> found = new ArrayList<>(1);
@@ -128,7 +142,7 @@ public final class BrowserRequest {
         return found;
     }
 
-    /** A value for {@code Set-Cookie}. A time of zero removes the cookie. */
+    /** Returns a {@code Set-Cookie} header value. A duration of zero deletes the cookie. */
     public String setCookie(String name, String value, Duration time) {
         return (secure ? HOST_ONLY : "") + name + "=" + value + "; Path=/; Max-Age=" + time.toSeconds()
                 + "; HttpOnly; SameSite=Lax" + (secure ? "; Secure" : "");

@@ -20,11 +20,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a provider says about itself (OpenID Connect Discovery, 3).
+ * A provider's metadata (OpenID Connect Discovery, 3).
  *
- * @param scopes empty if it does not list them
- * @param postsSecret whether the client secret goes into the form, because the provider does not take it in a header
- * @param sendsIssuer whether it names itself when it sends the browser back (RFC 9207)
+ * @param scopes the supported scopes; empty if the provider does not list them
+ * @param postsSecret whether the client secret must be sent in the form body instead of a header
+ * @param sendsIssuer whether the provider includes its issuer in the callback (RFC 9207)
  */
 public record Discovery(
         String issuer,
@@ -74,7 +74,11 @@ public record Discovery(
         return document.path(name).asText("").isEmpty() ? Optional.empty() : Optional.of(url(document, name, issuer));
     }
 
-    /** A provider elsewhere must not make the load balancer call ports of its own machine in clear text. */
+    /**
+     * Reads an endpoint URL from the provider's discovery document. The URL must use HTTPS, unless both it and the
+     * issuer are on loopback. Checking the issuer too stops a remote provider from directing plaintext requests to this
+     * machine's local ports.
+     */
     private static URI url(JsonNode document, String name, URI issuer) throws IOException {
         try {
             URI url = new URI(new URI(document.path(name).asText()).toASCIIString());
@@ -91,12 +95,12 @@ public record Discovery(
                 "its " + name + " is not an https URL; check the public address in the provider's settings");
     }
 
-    /** Where the browser logs in. */
+    /** Returns the provider URL to which the browser is redirected to log in. */
     public String loginUrl(LoginConfig.Oidc config, LoginAttempt attempt, String redirectUri, String state) {
         Set<String> wanted = new LinkedHashSet<>(List.of("openid"));
         wanted.addAll(config.scopes());
         if (config.scopes().isEmpty()) {
-            // Providers refuse a scope that they do not know.
+            // Request only supported scopes, because providers reject unknown scopes.
             wanted.addAll(
                     scopes.isEmpty()
                             ? List.of("email", "profile")
@@ -125,12 +129,12 @@ public record Discovery(
                         "S256"));
     }
 
-    /** Where the browser logs out; empty if the provider has no such page. */
+    /** Returns the provider's logout URL, or empty if it has none. */
     public Optional<String> logoutUrl(LoginConfig.Oidc config) {
         return endSession.map(url -> with(url, Map.of("client_id", config.clientId())));
     }
 
-    /** Whether the browser comes back from this provider, and not from another one (RFC 9207, 2.4). */
+    /** Returns whether the callback's {@code iss} parameter is consistent with this provider (RFC 9207, 2.4). */
     boolean hasSent(@Nullable String namedIssuer) {
         return namedIssuer == null ? !sendsIssuer : namedIssuer.equals(issuer);
     }

@@ -20,17 +20,20 @@ import org.jose4j.lang.JoseException;
 /** Validates ID tokens with the provider's public keys (OpenID Connect Core, 3.1.3.7). Blocks; not thread-safe. */
 final class IdTokenValidator {
 
-    /** Neither {@code none} nor HMAC, for which a public key could be taken as the secret. */
+    /**
+     * The allowed signature algorithms. The list omits {@code none}, which means unsigned. It also omits HMAC, because
+     * an attacker could sign a token by using the provider's public key as the HMAC secret.
+     */
     private static final String[] ALGORITHMS = {
         "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"
     };
 
     private static final int CLOCK_SKEW_SECONDS = 120;
 
-    /** A key that the provider has withdrawn counts for so long at most. */
+    /** How long keys are cached, which limits how long a withdrawn key is still accepted. */
     private static final Duration KEYS_LIFETIME = Duration.ofMinutes(10);
 
-    /** Least time between two fetches for a key that is not known. */
+    /** Minimum interval between fetches triggered by an unknown key. */
     private static final Duration REFETCH_PAUSE = Duration.ofSeconds(10);
 
     /** Fetches the provider's key set. */
@@ -51,9 +54,9 @@ final class IdTokenValidator {
     }
 
     /**
-     * Returns the claims of a valid token. The caller checks the nonce.
+     * Validates a token and returns its claims. The caller must check the nonce.
      *
-     * @throws IOException if it is not valid. The message has no part of the token
+     * @throws IOException if the token is invalid. The message never contains any part of the token
      */
     JsonNode claims(String token, String issuer, KeySource source) throws IOException {
         if (isOver(fetched, KEYS_LIFETIME)) {
@@ -79,7 +82,7 @@ final class IdTokenValidator {
                     .processToClaims(token)
                     .toJson());
         } catch (InvalidJwtException invalid) {
-            // Its message quotes the token.
+            // Do not chain the exception, because its message contains the token.
             throw new IOException(
                     invalid.hasExpired() || invalid.hasErrorCode(ErrorCodes.NOT_YET_VALID)
                             ? "its ID token has expired or is not valid yet; check the clocks of both machines"

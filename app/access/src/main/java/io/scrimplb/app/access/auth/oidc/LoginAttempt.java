@@ -10,20 +10,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A login that has begun. It travels through the provider in the parameter {@code state}, encrypted for one browser.
+ * A login in progress. It is passed through the provider in the {@code state} parameter, encrypted and bound to one
+ * browser.
  *
- * @param verifier the secret of PKCE (RFC 7636)
- * @param created seconds since 1970
- * @param origin scheme, host and port that the browser has asked
+ * @param verifier the PKCE code verifier (RFC 7636)
+ * @param created the start time in seconds since the epoch
+ * @param origin the scheme, host and port that the browser requested
  * @param target the path and query to return to; begins with a slash
- * @param groups hash codes of the groups that the rule names; see {@link Session}
+ * @param groups hash codes of the groups listed in the rule; see {@link Session}
  */
 public record LoginAttempt(String verifier, long created, String origin, String target, List<Integer> groups) {
 
-    /** Time for a user to log in at the provider. */
+    /** How long the user has to complete the login at the provider. */
     public static final Duration LIFETIME = Duration.ofHours(1);
 
-    /** Providers limit the length of their URLs. */
+    /**
+     * Maximum length of the path and query to which the user returns after logging in. They travel inside the
+     * provider's login URL, whose length providers limit.
+     */
     private static final int MAX_TARGET_CHARS = 1200;
 
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -33,14 +37,17 @@ public record LoginAttempt(String verifier, long created, String origin, String 
         groups = List.copyOf(groups);
     }
 
-    /** A target that is too long loses its query, or else its path too. */
+    /**
+     * Starts a login attempt. Afterwards, the user returns to {@code target}, a path and query. If the target is too
+     * long, its query is dropped. If the path alone is too long, the user returns to "/".
+     */
     public static LoginAttempt begin(String origin, String target, List<String> groups, long now) {
         String kept = target.length() <= MAX_TARGET_CHARS ? target : target.split("\\?", 2)[0];
         boolean usable = kept.startsWith("/") && kept.length() <= MAX_TARGET_CHARS;
         return new LoginAttempt(randomText(), now, origin, usable ? kept : "/", hashes(groups));
     }
 
-    /** 256 random bits in 43 characters. */
+    /** Returns 256 random bits encoded as 43 characters. */
     public static String randomText() {
         return BASE64.encodeToString(randomBytes(32));
     }
@@ -55,7 +62,10 @@ public record LoginAttempt(String verifier, long created, String origin, String 
         return groups.stream().map(String::hashCode).toList();
     }
 
-    /** The host comes first, so no target can lead to another one. */
+    /**
+     * Returns the URL to redirect to after the login. It starts with the origin, so the target cannot redirect to
+     * another host.
+     */
     public String page() {
         return origin + target;
     }

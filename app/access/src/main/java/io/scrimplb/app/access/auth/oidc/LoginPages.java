@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a browser gets from a login in place of the application. */
+/** The pages and redirects that a login sends to the browser. */
 public final class LoginPages {
 
     public static final LocalReply NO_SESSION = new LocalReply(
@@ -17,7 +17,7 @@ public final class LoginPages {
 
     private static final List<HttpHeader> HEADERS = List.of(
             new HttpHeader("Cache-Control", "no-store"),
-            // The address of the callback has a code in it.
+            // The callback URL contains an authorization code, which must not leak through the referrer.
             new HttpHeader("Referrer-Policy", "origin"),
             new HttpHeader(
                     "Content-Security-Policy",
@@ -29,7 +29,7 @@ public final class LoginPages {
         return page(status, null, "One moment", link(url, "Go on")).withHeader("Location", url);
     }
 
-    /** @param logout the path that logs out */
+    /** @param logout the logout path */
     public static LocalReply forbidden(User user, String logout) {
         return page(
                 403,
@@ -42,7 +42,7 @@ public final class LoginPages {
                         + "</p>" + button(logout));
     }
 
-    /** @param logout the path that logs out */
+    /** @param logout the logout path */
     public static LocalReply loggedIn(User user, String logout) {
         return page(200, null, "Log out", who(user) + button(logout));
     }
@@ -51,7 +51,7 @@ public final class LoginPages {
         return page(200, null, "Logged out", "<p>You are logged out of this site.</p>" + link("/", "Log in"));
     }
 
-    /** It has a link instead of a redirect, which could go round for ever. */
+    /** Returns the page for a failed login. It offers a retry link, because a redirect could loop forever. */
     public static LocalReply failed(String reason, String page) {
         return page(
                 400,

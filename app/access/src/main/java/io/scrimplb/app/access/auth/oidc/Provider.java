@@ -30,26 +30,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A provider of OpenID Connect, as event loops use it. All requests to it run on one worker, and the number of those that wait is limited.
- * It is also asked regularly, so that the status tells when it is away. Thread-safe; no method blocks.
+ * An asynchronous client for an OpenID Connect provider, for use on event loops. All requests run on one worker with a
+ * bounded queue. The provider is also polled regularly, so that outages appear in the status. Thread-safe; no method
+ * blocks.
  */
 public final class Provider implements AutoCloseable {
 
     /**
-     * Codes that wait for the worker, in all and of one client. Anybody can send wrong ones, so three quarters of the places are only for
-     * clients that have none.
+     * Maximum number of authorization codes waiting to be redeemed at the provider. Once the queue is a quarter full,
+     * it accepts only clients that have no code in it yet. This stops a few attackers from filling it with invalid
+     * codes.
      */
     static final int MAX_WAITING = 128;
 
     static final int MAX_WAITING_OF_CLIENT = 16;
 
-    /** Requests that wait for one discovery. */
+    /** Maximum number of requests that may wait for the same discovery request. */
     private static final int MAX_WAITING_FOR_DISCOVERY = 256;
 
-    /** A code that has waited for so long is dropped, so that a provider that hangs lets no queue grow old. */
+    /**
+     * An authorization code is dropped after waiting this long in the queue. Otherwise, stale codes would pile up while
+     * the provider hangs.
+     */
     private static final Duration MAX_WAIT = Duration.ofSeconds(20);
 
-    /** After this time the next login asks again, so that no browser is sent to a provider that is away. */
+    /**
+     * How long the provider's discovery document is cached. The time is short because fetching the document doubles as
+     * a health check: browsers should not be redirected to a provider that is down.
+     */
     static final Duration FRESH = Duration.ofSeconds(2);
 
     private static final Duration CHECK_PAUSE = Duration.ofMinutes(1);
@@ -66,17 +74,20 @@ public final class Provider implements AutoCloseable {
     private volatile Instant discovered = Instant.EPOCH;
     private volatile boolean closed;
 
-    /** Why the last discovery has failed, and the last login; empty if it has not. */
+    /**
+     * The error from the last fetch of the provider's discovery document, or empty if the fetch succeeded. Login errors
+     * are stored separately, in {@code fault}.
+     */
     private volatile String outage = "";
 
     private volatile String fault = "";
     private volatile Instant faultTime = Instant.EPOCH;
 
-    // Only the worker uses these.
+    // Accessed only on the worker thread.
     private @Nullable ProviderClient client;
     private int failures;
 
-    /** Begins to check the provider. Closes the worker in the end. */
+    /** Starts polling the provider. This object takes ownership of the worker and closes it. */
     public Provider(String login, LoginConfig.Oidc config, Worker worker, Clock clock) {
         this.login = login;
         this.config = config;
@@ -93,7 +104,7 @@ public final class Provider implements AutoCloseable {
                 }));
     }
 
-    /** What the provider has just said about itself. Fails if it is away. */
+    /** Returns recently fetched provider metadata. The future fails if the provider is unavailable. */
     public CompletableFuture<Discovery> discovery() {
         CompletableFuture<Discovery> last = Objects.requireNonNull(discovery.get());
         if (closed || last.getNumberOfDependents() >= MAX_WAITING_FOR_DISCOVERY) {
@@ -131,10 +142,10 @@ public final class Provider implements AutoCloseable {
     }
 
     /**
-     * Finishes an attempt. The result is empty if the provider does not accept it. It fails if the provider is away or misbehaves, or if too
-     * many wait.
+     * Completes a login attempt by redeeming its authorization code. The result is empty if the provider rejects the
+     * code. The future fails if the provider is unavailable or misbehaves, or if the queue is full.
      *
-     * @param response the parameters with which the provider has sent the browser back
+     * @param response the query parameters of the provider's callback
      */
     public CompletableFuture<Optional<User>> redeem(
             LoginAttempt attempt, String redirectUri, Map<String, String> response, InetAddress address) {
@@ -180,7 +191,7 @@ public final class Provider implements AutoCloseable {
     }
 
     private String report(Exception failure, String before) {
-        // The message of a library may quote a token.
+        // Do not report the messages of library exceptions, because they may contain a token.
         String reason = failure instanceof IOException
                 ? String.valueOf(failure.getMessage())
                 : "its response is invalid (" + failure.getClass().getSimpleName() + ")";
@@ -195,12 +206,15 @@ public final class Provider implements AutoCloseable {
         return CompletableFuture.failedFuture(new RejectedExecutionException());
     }
 
-    /** Also if the clock was set back. */
+    /** Returns whether {@code time} has elapsed since {@code start}, or the clock was set back by that much. */
     private boolean isOver(Instant start, Duration time) {
         return Duration.between(start, clock.instant()).abs().compareTo(time) >= 0;
     }
 
-    /** A failed login counts until another one succeeds, or for some minutes. */
+    /**
+     * Returns the current provider error, if any. A failed login is reported for a few minutes, or until a later login
+     * succeeds.
+     */
     public List<Problem> problems() {
         return Stream.of(outage, isOver(faultTime, Problems.RECENT) ? "" : fault)
                 .filter(text -> !text.isEmpty())

@@ -23,8 +23,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
 /**
- * The requests to a provider. The message of an {@link IOException} is for the operator, and has no code, token or secret. Blocks; not
- * thread-safe.
+ * Sends blocking HTTP requests to a provider. {@link IOException} messages are meant for the operator and never contain
+ * a code, token or secret. Not thread-safe.
  */
 final class ProviderClient {
 
@@ -55,7 +55,11 @@ final class ProviderClient {
         return Discovery.of(get(HttpRequest.newBuilder(Discovery.location(config.issuer()))), config.issuer());
     }
 
-    /** Exchanges a code for the user. Returns nothing if the code is wrong, used or of another attempt, which any client can cause. */
+    /**
+     * Exchanges an authorization code for the user's identity. Returns empty if the code is invalid, already used or
+     * from another login attempt. These cases do not throw, because any client can cause them and they do not indicate
+     * a provider fault.
+     */
     Optional<User> redeem(Discovery provider, LoginAttempt attempt, String redirectUri, String code)
             throws IOException {
         HttpRequest request = tokenRequest(provider, attempt, redirectUri, code);
@@ -148,7 +152,7 @@ final class ProviderClient {
                 return document;
             }
         } catch (IOException notJson) {
-            // Its message may quote a token.
+            // Discard the exception, because its message may contain a token.
         }
         throw new IOException(request.uri() + " did not return a JSON object");
     }

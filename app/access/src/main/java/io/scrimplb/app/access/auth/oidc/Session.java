@@ -9,24 +9,36 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a session cookie. It holds what the provider has said, not what a rule has allowed, so changed rules apply at once.
+ * The contents of a session cookie. It stores who the user is, not what they may access, so changes to access rules
+ * take effect immediately.
  *
- * <p>A cookie has no room for hundreds of groups. Then it holds those that a rule has asked for, and as many others as fit. If another rule
- * misses its group, the user logs in again, which the provider usually does without a page.
+ * <p>A user may have more groups than fit in a cookie. The groups required for the requested page then get priority. If
+ * another page needs an omitted group, the user logs in again, usually without noticing.
  *
- * @param created seconds since 1970
- * @param partial whether groups are left out
- * @param askedFor hash code of the groups that were looked for first
+ * @param created the creation time in seconds since the epoch
+ * @param partial whether any groups were omitted
+ * @param askedFor hash code of the groups that were given priority
  */
 public record Session(User user, long created, boolean partial, int askedFor) {
 
-    /** With 820 bytes for the rest and the encryption, the cookie has at most 3,100 characters. Browsers keep 4,096. */
+    /**
+     * Maximum total size of the stored groups. With 820 bytes for the other fields and encryption, the cookie is at
+     * most 3,100 characters, below the browser limit of 4,096.
+     */
     private static final int MAX_GROUP_BYTES = 1500;
 
-    /** One is enough for a rule. More would push out those of other rules. */
+    /**
+     * Maximum number of groups that go into the cookie first because the current access rule names them. It matters
+     * only if the user's groups do not all fit. The limit is low, because one matching group already grants access.
+     */
     private static final int MAX_ASKED_GROUPS = 3;
 
-    /** @param earlier the browser's last session, whose groups come before the others */
+    /**
+     * Creates a session with as many of the user's groups as fit in a cookie. If not all fit, groups needed by the
+     * current access rule come first, then the groups in {@code earlier}, then the rest.
+     *
+     * @param earlier the browser's previous session, if any
+     */
     public static Session of(User user, LoginAttempt attempt, @Nullable Session earlier, long now) {
         Set<String> ordered = new LinkedHashSet<>();
         if (user.groups().stream().mapToInt(Session::bytes).sum() > MAX_GROUP_BYTES) {
@@ -58,14 +70,18 @@ public record Session(User user, long created, boolean partial, int askedFor) {
         return group.getBytes(StandardCharsets.UTF_8).length + 1;
     }
 
-    /** Whether a new login could find a group for a rule that the user does not {@linkplain User#fits fit}. */
+    /**
+     * Returns whether logging in again could make the user {@linkplain User#fits match} the rule. That is possible if
+     * some of the user's groups did not fit in the session cookie, and the stored groups were chosen for a different
+     * rule.
+     */
     public boolean mayLackGroupOf(AuthSpec rule) {
         return partial
                 && user.fitsAddress(rule)
                 && askedFor != LoginAttempt.hashes(rule.groups()).hashCode();
     }
 
-    /** One line for each value. None of them has a control character. */
+    /** Encodes the session with one value per line. Values never contain control characters. */
     String encode() {
         List<String> lines = new ArrayList<>(List.of(
                 Long.toString(created),

@@ -15,19 +15,26 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts the sessions and attempts of one login with AES-GCM. The key follows from the cluster's secret, the login's name, its issuer
- * and its client's id and secret. So all load balancers have it, holders of tokens do not, and a change of any of these ends all sessions.
- * Immutable.
+ * Encrypts the sessions and login attempts of one configured OIDC login with AES-GCM. Immutable.
+ *
+ * <p>The key is derived from the cluster secret, the login name, the issuer, and the client ID and secret. Changing any
+ * of these invalidates all sessions.
+ *
+ * <p>Every load balancer can derive the key. Backends that joined with a token cannot, because they do not know the
+ * cluster secret.
  */
 public final class SessionKeys {
 
-    /** Without a secret of the cluster, whoever has a cookie can guess a client secret that is shorter. */
+    /**
+     * Minimum length of the OIDC client secret when no cluster secret is configured. The cookie encryption key then
+     * depends on no other secret, so anybody with a session cookie could find a short one by brute force.
+     */
     public static final int MIN_CLIENT_SECRET_CHARS = 20;
 
     private static final int NONCE_BYTES = 12;
     private static final int TAG_BITS = 128;
 
-    /** The first one encrypts. */
+    /** The first key is used for encryption, and all keys are tried for decryption. */
     private final List<SecretKeySpec> keys;
 
     private SessionKeys(List<SecretKeySpec> keys) {
@@ -35,16 +42,17 @@ public final class SessionKeys {
     }
 
     /**
-     * Returns null if there is no secret that is good enough.
+     * Derives the keys, or returns null if no sufficiently strong secret is available.
      *
-     * @param secrets those that the cluster accepts, the present one first; empty in a cluster without a secret
+     * @param secrets the secrets that the cluster accepts, current secret first; empty if the cluster has no secret
      */
     public static @Nullable SessionKeys of(String login, LoginConfig.Oidc config, List<ClusterSecret> secrets) {
         String clientSecret = config.clientSecret().orElse("");
         if (secrets.isEmpty() && clientSecret.length() < MIN_CLIENT_SECRET_CHARS) {
             return null;
         }
-        // A member of another version must not misread the content, so the number changes with its format.
+        // Increment the number in "login sessions 1" whenever the session format changes. This changes the key, so
+        // other releases reject the cookie instead of misreading it.
         String purpose = String.join(
                 "\n", "login sessions 1", login, config.issuer().toString(), config.clientId(), clientSecret);
         Stream<byte[]> keys = secrets.isEmpty()
@@ -53,7 +61,7 @@ public final class SessionKeys {
         return new SessionKeys(keys.map(key -> new SecretKeySpec(key, "AES")).toList());
     }
 
-    /** @param site scheme and host, the only place where the session is valid */
+    /** @param site the scheme and host to which the session is restricted */
     public String seal(Session session, String site) {
         return seal(session.encode(), "session " + site);
     }
@@ -63,13 +71,13 @@ public final class SessionKeys {
         return seal(attempt.encode(), "attempt " + site + " " + browser);
     }
 
-    /** Returns null if the text was not sealed for this site. Does not check the time. */
+    /** Decrypts a session, or returns null if it was not sealed for this site. Does not check expiry. */
     public @Nullable Session session(String sealed, String site) {
         String text = open(sealed, "session " + site);
         return text == null ? null : Session.decode(text);
     }
 
-    /** Returns null if the text was not sealed for this site and browser. Does not check the time. */
+    /** Decrypts an attempt, or returns null if it was not sealed for this site and browser. Does not check expiry. */
     public @Nullable LoginAttempt attempt(String sealed, String site, String browser) {
         String text = open(sealed, "attempt " + site + " " + browser);
         return text == null ? null : LoginAttempt.decode(text);
@@ -105,13 +113,13 @@ public final class SessionKeys {
                 return new String(
                         cipher.doFinal(bytes, NONCE_BYTES, bytes.length - NONCE_BYTES), StandardCharsets.UTF_8);
             } catch (GeneralSecurityException notOfThisKey) {
-                // The key of the previous secret may fit.
+                // Try the next key, which is derived from the previous secret.
             }
         }
         return null;
     }
 
-    /** @param nonce begins with the nonce */
+    /** @param nonce an array whose first bytes are the nonce */
     private static Cipher cipher(int mode, SecretKeySpec key, byte[] nonce, String context)
             throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");

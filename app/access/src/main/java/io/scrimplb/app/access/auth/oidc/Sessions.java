@@ -16,24 +16,30 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the session of a request. Remembers the last cookies that it has decrypted, because decrypting takes longer than forwarding a
- * request. Follows the cluster's secret within a second. Thread-safe, and takes no lock.
+ * Looks up the session of a request. Recently decrypted cookies are cached, because decryption takes longer than
+ * forwarding a request. A change of the cluster secret takes effect within a second. Thread-safe and lock-free.
  */
 public final class Sessions {
 
-    /** A usual session takes 1 KB, the largest about 15 KB. */
+    /** Number of cache slots. A typical session takes 1 KB, and the largest about 15 KB. */
     private static final int SLOTS = 256;
 
-    /** A cookie begins with its random nonce, which selects the slot. */
+    /**
+     * Length of the random nonce at the start of a session cookie. These characters are hashed to select the cookie's
+     * cache slot.
+     */
     private static final int NONCE_CHARS = 16;
 
-    /** Bounds the work for a request. A browser has more than one only if a sister domain has set them. */
+    /**
+     * Maximum number of session cookies examined per request. A browser sends more than one only if a sibling domain
+     * has set them.
+     */
     private static final int MAX_COOKIES = 3;
 
-    /** No session is longer. */
+    /** An upper bound on the length of a valid session cookie. */
     private static final int MAX_COOKIE_CHARS = 4096;
 
-    /** @param headers tell the application who the user is */
+    /** @param headers the header edits that pass the user's identity to the application */
     public record Known(Session session, List<HeaderEdit> headers) {}
 
     private record Entry(String cookie, String host, boolean secure, Known known) {}
@@ -77,22 +83,22 @@ public final class Sessions {
         return generation;
     }
 
-    /** Seconds since 1970. */
+    /** Returns the current time in seconds since the epoch. */
     public long now() {
         return clock.millis() / 1000;
     }
 
-    /** Null if there is no secret to make them from. */
+    /** Returns the current keys, or null if there is no secret to derive them from. */
     public @Nullable SessionKeys keys() {
         return present(now()).keys();
     }
 
-    /** Without the prefix for HTTPS. */
+    /** Returns the session cookie's name, without the {@code __Host-} prefix used over HTTPS. */
     public String cookieName() {
         return cookieName;
     }
 
-    /** Returns null if the request has no session that is valid here and now. */
+    /** Returns the request's session, or null if it has no unexpired session for this site. */
     public @Nullable Known of(BrowserRequest request) {
         long now = now();
         Generation present = present(now);
@@ -113,7 +119,7 @@ public final class Sessions {
         for (int i = 0; i < NONCE_CHARS; i++) {
             hash = 31 * hash + cookie.charAt(i);
         }
-        // Two cookies with the same slot would push each other out, so each has a choice of two.
+        // Each cookie may use either of two slots, so that colliding cookies do not keep evicting each other.
         int slot = hash & (SLOTS - 1);
         for (int i = 0; i < 2; i++) {
             Entry entry = present.entries().get(slot ^ i);
@@ -136,7 +142,7 @@ public final class Sessions {
         return known;
     }
 
-    /** Takes the same time wherever the texts differ. */
+    /** Compares two strings in constant time. */
     private static boolean isSame(String one, String other) {
         return MessageDigest.isEqual(
                 one.getBytes(StandardCharsets.ISO_8859_1), other.getBytes(StandardCharsets.ISO_8859_1));
@@ -154,13 +160,14 @@ public final class Sessions {
         return List.copyOf(edits);
     }
 
-    /** The end of a header's name says what it gets. */
+    /** Returns the value for an identity header, chosen by the suffix of the header name. */
     private static String value(String header, User user) {
         if (header.endsWith("user") || header.endsWith("username")) {
             return user.id();
         }
         if (header.endsWith("groups")) {
-            // An application would read other groups into a name with a comma, or with spaces at its ends.
+            // Skip names that contain a comma or surrounding spaces, because the application would parse them as
+            // different groups.
             return user.groups().stream()
                     .filter(group -> !group.contains(",") && group.equals(group.strip()))
                     .collect(Collectors.joining(","));

@@ -10,18 +10,21 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * What the provider says about somebody who has logged in.
+ * The identity of a logged-in user, as reported by the provider.
  *
- * @param subject the provider's id, which never changes
- * @param email in lower case; empty unless the provider has verified it
- * @param name for people to read; may be empty
+ * @param subject the user's permanent ID at the provider
+ * @param email the lower-case address; empty unless the provider has verified it
+ * @param name the display name; may be empty
  */
 public record User(String subject, String email, String name, List<String> groups) {
 
-    /** OpenID Connect Core, 2. */
+    /** The allowed format of the {@code sub} claim (OpenID Connect Core, 2). */
     private static final Pattern SUBJECT = Pattern.compile("[!-~][ -~]{0,254}");
 
-    /** ASCII with one {@code @}. Any other text could be taken for an address of another domain. */
+    /**
+     * Matches an ASCII address with exactly one {@code @}. Anything else could be mistaken for an address in another
+     * domain.
+     */
     private static final Pattern ADDRESS = Pattern.compile("[!-?A-~]{1,64}@[A-Za-z0-9.-]{1,189}");
 
     private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
@@ -31,12 +34,12 @@ public record User(String subject, String email, String name, List<String> group
         groups = List.copyOf(groups);
     }
 
-    /** Whether the claims of an ID token make a request for the user's info needless. */
+    /** Returns whether the ID token has all required claims, so that no userinfo request is needed. */
     static boolean isComplete(JsonNode claims) {
         return claims.has("email_verified") && claims.has("email") && claims.has("groups");
     }
 
-    /** @param info the claims from the userinfo endpoint, which add to those of the token */
+    /** @param info the claims from the userinfo endpoint, which supplement the token's claims */
     static User of(JsonNode token, JsonNode info) throws IOException {
         String subject = token.path("sub").asText();
         if (!SUBJECT.matcher(subject).matches()) {
@@ -63,7 +66,10 @@ public record User(String subject, String email, String name, List<String> group
                 groups);
     }
 
-    /** The address and its mark must come from the same source. Some providers send the mark as a text. */
+    /**
+     * Returns the email address if it is verified, or an empty string. The address and the {@code email_verified} flag
+     * must come from the same source. Some providers send the flag as a string.
+     */
     private static String verifiedAddress(JsonNode claims) {
         String address = claims.path("email").asText();
         return claims.path("email_verified").asText().equals("true")
@@ -72,12 +78,18 @@ public record User(String subject, String email, String name, List<String> group
                 : "";
     }
 
-    /** The verified address, else the subject. Never a name that users can choose themselves. */
+    /**
+     * Returns the verified email address, or the subject if there is none. A name that users can choose themselves is
+     * never used.
+     */
     public String id() {
         return email.isEmpty() ? subject : email;
     }
 
-    /** Whether the user fits one of the rule's addresses and one of its groups, as far as it has any. */
+    /**
+     * Returns whether the user matches one of the rule's email patterns and one of its groups. An empty list matches
+     * every user.
+     */
     public boolean fits(AuthSpec rule) {
         return fitsAddress(rule) && (rule.groups().isEmpty() || !Collections.disjoint(groups, rule.groups()));
     }

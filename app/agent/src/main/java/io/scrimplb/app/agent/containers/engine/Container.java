@@ -18,12 +18,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What the engine says of a container.
+ * A container as reported by the engine.
  *
- * @param image the id of its image; empty if it has none
- * @param started when it was last started
- * @param variables of its environment, only those that were asked for
- * @param stopSignal as a number
+ * @param image the image ID, or empty if there is none
+ * @param started when the container was last started
+ * @param variables the requested subset of its environment variables
+ * @param stopSignal the number of its stop signal
  * @param exposed its TCP ports
  * @param exposedUdp its UDP ports
  */
@@ -41,24 +41,24 @@ public record Container(
         Set<Integer> exposedUdp,
         Networking networking) {
 
-    /** How it is doing. */
+    /** The combined run state and health of a container. */
     public enum State {
-        /** It runs, and is healthy or has no health check. */
+        /** The container is running, and is either healthy or has no health check. */
         RUNNING,
-        /** Its health check has not passed yet. */
+        /** The container is running, but its health check has not passed yet. */
         STARTING,
         UNHEALTHY,
-        /** Also while it stops or is paused, and before its first start. */
+        /** The container is stopped, stopping or paused, or has never been started. */
         STOPPED
     }
 
     /**
-     * How it is connected.
+     * The network settings of a container.
      *
-     * @param mode such as {@code bridge}, {@code host} or {@code container:ID}
-     * @param networks ordered by their names, IPv4 first
-     * @param published the addresses of the engine's host, by the TCP port of the container
-     * @param publishedUdp the same by its UDP port
+     * @param mode the network mode, such as {@code bridge}, {@code host} or {@code container:ID}
+     * @param networks ordered by name, with IPv4 first
+     * @param published the published addresses on the engine's host, keyed by container TCP port
+     * @param publishedUdp the published addresses, keyed by container UDP port
      */
     public record Networking(
             String mode,
@@ -66,22 +66,22 @@ public record Container(
             Map<Integer, List<InetSocketAddress>> published,
             Map<Integer, List<InetSocketAddress>> publishedUdp) {}
 
-    /** Its address in one network. */
+    /** A container's address and gateway in one network. */
     public record Network(InetAddress address, Optional<InetAddress> gateway) {}
 
     private static final Pattern TCP_PORT = Pattern.compile("([0-9]{1,5})(?:/tcp)?");
     private static final Pattern UDP_PORT = Pattern.compile("([0-9]{1,5})/udp");
     private static final int MAX_PORT = 65_535;
 
-    /** As Linux numbers them. */
+    /** Linux signal numbers, keyed by name. */
     private static final Map<String, Integer> SIGNALS = Map.of(
             "HUP", 1, "INT", 2, "QUIT", 3, "KILL", 9, "USR1", 10, "USR2", 12, "TERM", 15, "WINCH", 28, "PWR", 30,
             "RTMIN+3", 37);
 
     /**
-     * Reads the answer of {@code /containers/ID/json}. What is missing or malformed counts as absent.
+     * Parses the response of {@code /containers/ID/json}. Malformed fields are treated as absent.
      *
-     * @param wanted names of the variables to keep. Others may be secrets
+     * @param wanted names of the variables to keep. Other variables are discarded because they may contain secrets
      */
     public static Container of(JsonNode json, Set<String> wanted) {
         JsonNode config = json.path("Config");
@@ -101,7 +101,7 @@ public record Container(
                 networking);
     }
 
-    /** Of a container or an image. */
+    /** Extracts the labels from the JSON description of a container or image. */
     static Map<String, String> labels(JsonNode json) {
         Map<String, String> labels = new TreeMap<>();
         json.at("/Config/Labels")
@@ -110,7 +110,7 @@ public record Container(
         return labels;
     }
 
-    /** Of a container or an image. */
+    /** Extracts the wanted environment variables from the JSON description of a container or image. */
     static Map<String, String> variables(JsonNode json, Set<String> wanted) {
         Map<String, String> variables = new TreeMap<>();
         for (JsonNode variable : json.at("/Config/Env")) {
@@ -122,7 +122,7 @@ public record Container(
         return variables;
     }
 
-    /** The same container with other labels and variables. */
+    /** Returns a copy with the given labels and variables. */
     public Container with(Map<String, String> otherLabels, Map<String, String> otherVariables) {
         return new Container(
                 id,
@@ -147,14 +147,16 @@ public record Container(
         return exposed;
     }
 
-    /** The number of a signal that is written as a number or a name. That of TERM if it is unknown. */
+    /** Parses a signal number or name. Unknown names are treated as TERM. */
     public static int signal(String text) {
         return text.matches("[0-9]{1,2}")
                 ? Integer.parseInt(text)
                 : SIGNALS.getOrDefault(text.replaceFirst("^SIG", ""), 15);
     }
 
-    /** Whether a signal asks it to end. Others make programs reload their configuration. */
+    /**
+     * Returns whether the signal tells the container to exit, as opposed to reloading its configuration, for example.
+     */
     public boolean endsBy(int signal) {
         return signal == stopSignal
                 || Stream.of("INT", "QUIT", "KILL", "TERM").anyMatch(name -> signal(name) == signal);

@@ -42,34 +42,42 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks Docker or Podman by its API. Each request has a connection of its own, so one that hangs holds up no other. No method blocks, except
- * for the lookup of a host in {@link #use}. Results complete on the thread of this client. Thread-safe.
+ * A client for the Docker and Podman API. Each request uses its own connection, so a hung request does not delay other
+ * requests. No method blocks, except for the DNS lookup in {@link #use}. Futures complete on this client's thread.
+ * Thread-safe.
  */
 public final class EngineClient implements AutoCloseable {
-    /** The list of a thousand containers has about 2 MB. */
+    /** Maximum response size. A list of a thousand containers is about 2 MB. */
     static final int MAX_ANSWER_BYTES = 4 << 20;
 
-    /** An engine on a busy machine is slow, but one that takes longer hangs. */
+    /**
+     * Response timeout. It allows for a slow engine on a busy machine; an engine that takes longer is considered hung.
+     */
     private static final Duration ANSWER = Duration.ofSeconds(30);
 
-    /** The engine waits for a container to end, for as long as the container asks. */
+    /**
+     * Timeout for start and stop requests. It is long because the engine waits for the container's own stop timeout.
+     */
     private static final Duration CHANGE = Duration.ofMinutes(5);
 
     private static final int CONNECT_MILLIS = 1_000;
 
-    /** A program that forwards a published port accepts every connection, and closes it within this time if the container refuses. */
+    /**
+     * How long a probe of a published port must stay connected. The port forwarder accepts every connection, but closes
+     * it within this time if the container refuses it.
+     */
     private static final long FORWARDER_MILLIS = 150;
 
-    /** How a port has answered. */
+    /** The result of probing a port. */
     public enum Answer {
         OPEN,
         REFUSED,
         UNREACHABLE
     }
 
-    /** Gets the events of the engine, on the thread of the client. */
+    /** Receives engine events on the client's thread. */
     public interface Events {
-        /** The engine will report everything from now on. */
+        /** Called once the subscription is active. All later events will be reported. */
         void subscribed(boolean podman);
 
         void event(JsonNode event);
@@ -80,29 +88,29 @@ public final class EngineClient implements AutoCloseable {
     private final EventLoop loop = loops.loops().get(0).executor();
     private volatile @Nullable SocketAddress socket;
 
-    /** Sets where the engine is. */
+    /** Sets the engine's address. */
     public void use(SocketAddress address) {
         socket = address instanceof InetSocketAddress host
                 ? new InetSocketAddress(host.getHostString(), host.getPort())
                 : address;
     }
 
-    /** The result is a missing node if the engine has no such thing. */
+    /** Sends a GET request. The result is a missing node if the engine responds with 404. */
     public CompletableFuture<JsonNode> get(String path) {
         return send(HttpMethod.GET, path, new Exchange(null), ANSWER);
     }
 
-    /** Starts a container. Succeeds if it runs already. */
+    /** Starts a container. Succeeds if it is already running. */
     public CompletableFuture<?> start(String id) {
         return send(HttpMethod.POST, "/containers/" + id + "/start", new Exchange(null), CHANGE);
     }
 
-    /** Stops a container, and completes when it has ended. Succeeds if it does not run. */
+    /** Stops a container, and completes when it has exited. Succeeds if it is already stopped. */
     public CompletableFuture<?> stop(String id) {
         return send(HttpMethod.POST, "/containers/" + id + "/stop", new Exchange(null), CHANGE);
     }
 
-    /** Follows the events until the result completes. Cancelling the result ends that. */
+    /** Subscribes to engine events until the returned future completes. Cancel the future to unsubscribe. */
     public CompletableFuture<?> follow(Events events) {
         return send(HttpMethod.GET, "/events", new Exchange(events), ANSWER);
     }
@@ -142,7 +150,7 @@ public final class EngineClient implements AutoCloseable {
     }
 
     /**
-     * Tries whether a port of a container accepts connections. Sends nothing.
+     * Tests whether a container port accepts connections, without sending any data.
      *
      * @param forwarded whether it is a published port
      */
@@ -195,7 +203,7 @@ public final class EngineClient implements AutoCloseable {
         loops.close();
     }
 
-    /** Reads one response: a document, or events, of which each is one line. */
+    /** Reads one response, which is either a JSON document or a stream with one event per line. */
     private final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
         private final CompletableFuture<JsonNode> result = new CompletableFuture<>();
         private final @Nullable Events events;

@@ -17,10 +17,10 @@ public final class EngineSocket {
     private EngineSocket() {}
 
     /**
-     * The configured socket, else that of the environment, else the first usual one that this user may use. Ask again after a failure,
-     * because an engine may start later.
+     * Returns the engine's socket. Tries the configuration, then the environment, and then the standard locations that
+     * this user can access. Callers should retry after a failure, because the engine may start later.
      *
-     * @throws IOException with a line for people, if there is none
+     * @throws IOException with a one-line message for the user, if no socket is found
      */
     public static SocketAddress find(Optional<SocketAddress> configured, Map<String, String> environment)
             throws IOException {
@@ -47,7 +47,7 @@ public final class EngineSocket {
                         "found no Docker or Podman socket that is visible to this user, such as " + usual.get(0)));
     }
 
-    /** Of root, then of this user, then of Docker Desktop. */
+    /** Returns the standard socket locations in search order: system-wide, per-user and Docker Desktop. */
     private static List<Path> usual(Map<String, String> environment) {
         List<Path> paths =
                 new ArrayList<>(List.of(Path.of("/var/run/docker.sock"), Path.of("/run/podman/podman.sock")));

@@ -6,17 +6,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the containers of an image inherit. The engine copies it into each container, and does not say which parts the operator has set.
+ * The labels and variables that containers inherit from an image. The engine copies them into each container and does
+ * not report which values the operator has set.
  *
- * @param variables of its environment, only those that were asked for
- * @param failure why the engine has not described the image; empty if it has
+ * @param variables the requested subset of the image's environment variables
+ * @param failure why the image could not be inspected, or empty on success
  */
 public record Image(Map<String, String> labels, Map<String, String> variables, Optional<String> failure) {
-    /** For a container whose labels and variables all count as its own. */
+    /**
+     * An image without labels or variables. Used when none of a container's labels and variables should be treated as
+     * inherited.
+     */
     public static final Image NONE = new Image(Map.of(), Map.of(), Optional.empty());
 
     /**
-     * Reads the answer of {@code /images/ID/json}.
+     * Parses the response of {@code /images/ID/json}.
      *
      * @param wanted names of the variables to keep
      */

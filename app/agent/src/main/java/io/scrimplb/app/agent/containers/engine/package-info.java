@@ -1,5 +1,6 @@
 /**
- * The API of Docker, which Podman has too: where its socket is, the client, and what it says of a container.
+ * A client for the Docker API, which Podman also implements. Includes socket discovery and the records that describe
+ * containers and images.
  */
 @NullMarked
 package io.scrimplb.app.agent.containers.engine;

@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a process gets last from the one that it replaces: the UDP flows and QUIC connections, which change until then.
+ * The UDP flows and QUIC connections that a new process inherits. They are transferred in the last step of a handover,
+ * because they keep changing until then.
  *
- * @param ports by the address of each UDP port. Whoever has received or copied this record has to close the descriptors
+ * @param ports the state of each UDP port by address. Code that receives or copies this record must close the
+ *     descriptors
  */
 public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
-    /** Of a process without UDP ports, or of one that has died. */
+    /** The empty handover, used if the old process has no UDP ports or has died. */
     public static final DatagramHandover NONE = new DatagramHandover(Map.of());
 
     List<Integer> descriptors() {
@@ -27,7 +29,7 @@ public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
                 .toList();
     }
 
-    /** Describes everything but the descriptors. */
+    /** Writes all state except the descriptors to a message. */
     void describe(ObjectNode message) {
         ArrayNode list = message.putArray("udp-ports");
         ports.forEach((address, state) -> HandoverState.address(list.addObject(), address)
@@ -57,7 +59,7 @@ public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
         return new DatagramHandover(ports);
     }
 
-    /** As {@link HandoverState#copy}. */
+    /** Duplicates the descriptors within this process, like {@link HandoverState#copy}. */
     public DatagramHandover copy(StateDirectory state) throws IOException {
         ObjectNode description = new JsonTrees().createObjectNode();
         describe(description);

@@ -15,11 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Receives open file descriptors from another process, or from this one as copies (SCM_RIGHTS, unix(7)). Uses Netty's system calls,
- * because the JDK has none for it. Netty's native library for epoll must be available.
+ * Passes open file descriptors between processes, or duplicates them within one process (SCM_RIGHTS, unix(7)). The JDK
+ * does not support this, so Netty's native epoll library must be available.
  */
 final class DescriptorSocket implements AutoCloseable {
-    /** Time to pass all descriptors. */
+    /** Timeout for passing all descriptors. */
     static final Duration PASSING = Duration.ofSeconds(10);
 
     private static final long PAUSE_NANOS = 200_000;
@@ -32,7 +32,7 @@ final class DescriptorSocket implements AutoCloseable {
         this.listening = listening;
     }
 
-    /** Listens at a path, and replaces a file there. The directory must be closed to other users. */
+    /** Listens at a path, replacing any existing file. The directory must be inaccessible to other users. */
     static DescriptorSocket listen(Path path) throws IOException {
         Socket listening = Socket.newSocketDomain();
         try {
@@ -45,7 +45,7 @@ final class DescriptorSocket implements AutoCloseable {
         return new DescriptorSocket(path, listening);
     }
 
-    /** Sends copies of descriptors to whoever listens at a path. */
+    /** Sends copies of the descriptors to the process listening at the path. */
     static void send(Path path, List<Integer> descriptors, Duration limit) throws IOException {
         long deadline = System.nanoTime() + limit.toNanos();
         Socket socket = Socket.newSocketDomain();
@@ -62,14 +62,15 @@ final class DescriptorSocket implements AutoCloseable {
     }
 
     /**
-     * Copies descriptors in this process.
+     * Duplicates descriptors within this process.
      *
-     * @param state the directory for all state of this process, for a Unix socket that exists meanwhile
+     * @param state this process's state directory, in which a temporary Unix socket is created
      */
     static List<Integer> copy(List<Integer> descriptors, StateDirectory state) throws IOException {
         Path meanwhile = state.below(HandoverServer.DIRECTORY).path().resolve("copy");
         try (DescriptorSocket receiver = listen(meanwhile)) {
-            // Another thread, because the kernel buffers only some of them.
+            // Send on another thread while this one receives. The kernel buffers only a limited number of descriptors,
+            // so sending them all first could get stuck.
             CompletableFuture<?> sending = Worker.callOnce("handover-copy", () -> {
                 send(meanwhile, descriptors, PASSING);
                 return true;
@@ -81,9 +82,10 @@ final class DescriptorSocket implements AutoCloseable {
     }
 
     /**
-     * Receives as many descriptors as were asked for. They belong to the caller.
+     * Receives exactly {@code count} descriptors, which the caller then owns.
      *
-     * @throws IOException if the sender ends before, or the time is over. No descriptor is left open then
+     * @throws IOException if the sender disconnects early or the timeout expires. Descriptors received so far are
+     *     closed in that case
      */
     List<Integer> receive(int count, Duration limit) throws IOException {
         long deadline = System.nanoTime() + limit.toNanos();

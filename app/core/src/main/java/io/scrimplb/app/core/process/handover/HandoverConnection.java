@@ -21,7 +21,7 @@ import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A connection between the running and the new process, with JSON objects in lines. Used by one thread. */
+/** A connection between the running process and its replacement, carrying one JSON object per line. Not thread-safe. */
 final class HandoverConnection implements AutoCloseable {
     static final int PROTOCOL = 1;
 
@@ -56,7 +56,11 @@ final class HandoverConnection implements AutoCloseable {
         channel.register(selector, SelectionKey.OP_READ);
     }
 
-    /** @param own a file that this process has created */
+    /**
+     * Returns whether the other process runs as the same user as this process.
+     *
+     * @param own a file created by this process
+     */
     boolean isSameUser(Path own) throws IOException {
         return channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().equals(Files.getOwner(own));
     }
@@ -83,7 +87,7 @@ final class HandoverConnection implements AutoCloseable {
         }
     }
 
-    /** Tells why this process gives up, if the other one still listens. */
+    /** Tells the other process why the handover is aborted, if it is still connected. */
     void abort(String reason) {
         try {
             send(message(ABORT).put(REASON, reason));
@@ -93,15 +97,15 @@ final class HandoverConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for a message.
+     * Waits for a message of the given type.
      *
-     * @throws HandoverException if another one comes, or none
+     * @throws HandoverException if a different message arrives, or none arrives in time
      */
     JsonNode receive(String type, Duration limit) throws HandoverException {
         return receive(type, type, limit);
     }
 
-    /** As {@link #receive(String, Duration)}, where a message of an optional type may come first. Returns either. */
+    /** Like {@link #receive(String, Duration)}, but also accepts and returns a message of type {@code optional}. */
     JsonNode receive(String optional, String type, Duration limit) throws HandoverException {
         JsonNode message = parse(line(limit));
         String found = message.path(TYPE).asText();
@@ -114,7 +118,7 @@ final class HandoverConnection implements AutoCloseable {
         return message;
     }
 
-    /** Whether the other process lives, as far as this one knows. Returns at once. */
+    /** Returns whether the other process appears to be still connected. Does not block. */
     boolean isOpen() {
         if (received.hasRemaining()) {
             return true;
@@ -157,7 +161,8 @@ final class HandoverConnection implements AutoCloseable {
         try {
             received.clear();
             int count = channel.read(received);
-            // Reads first: an answer that is there counts, even if this process stood still until the time was over.
+            // Check the deadline only after a read has found nothing. If this process was paused past the deadline, a
+            // response that arrived in the meantime is still accepted.
             while (count == 0) {
                 long left = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
                 if (left <= 0) {

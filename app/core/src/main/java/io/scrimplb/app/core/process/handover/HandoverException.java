@@ -1,16 +1,16 @@
 package io.scrimplb.app.core.process.handover;
 
-/** The other process did not do what was asked. The message is one line. */
+/** Thrown if the other process fails to complete a step of the handover. The message is a single line. */
 public final class HandoverException extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** What is known about the other process. */
+    /** The way in which the other process failed. */
     public enum Kind {
-        /** It has died. */
+        /** The other process has died. */
         GONE,
-        /** It gave up or refused, and the message has its reason. */
+        /** The other process aborted or refused the handover. The message contains its reason. */
         REFUSED,
-        /** It did not answer in time, or not as expected. */
+        /** The other process timed out or sent an unexpected response. */
         SILENT
     }
 
@@ -21,7 +21,7 @@ public final class HandoverException extends Exception {
         this.kind = kind;
     }
 
-    /** One line, never null. */
+    /** Returns the one-line message, which is never null. */
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());

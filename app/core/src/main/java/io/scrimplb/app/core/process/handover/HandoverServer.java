@@ -25,19 +25,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits in the running process for a new one that wants to replace it. The package description has the protocol. Thread-safe.
+ * The running process's side of the handover protocol, which waits for a replacement process to connect. The protocol
+ * is described in the package documentation. Thread-safe.
  */
 public final class HandoverServer implements AutoCloseable {
     static final String DIRECTORY = "handover";
     static final String SOCKET = "running";
 
     private static final Duration ANSWER = Duration.ofSeconds(10);
-    /** Loading a program and warming it up takes seconds, on a busy machine more. */
+    /** Timeout for the new process to load and warm up, which takes seconds, or longer on a busy machine. */
     private static final Duration PREPARATION = Duration.ofMinutes(2);
-    /** Meanwhile the running process is in no cluster. */
+    /** Timeout for the new process to become ready. The running process is outside the cluster during this time. */
     private static final Duration START = Duration.ofMinutes(1);
 
-    /** Time until the next attempt to listen, if the process that was replaced hangs and does not free the directory. */
+    /**
+     * Time between attempts to open the handover socket. An attempt can fail if the previous process hangs and keeps
+     * the socket's directory locked.
+     */
     private static final long RETRY_SECONDS = 2;
 
     private static final long ACCEPT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -64,30 +68,34 @@ public final class HandoverServer implements AutoCloseable {
     }
 
     /**
-     * Starts to wait. Logs why if that is not possible, and tries again.
+     * Starts listening. If that fails, the reason is logged and the server keeps retrying.
      *
-     * @param state the directory for all state of this process
-     * @param version of this program, for the log of the new process
+     * @param state this process's state directory
+     * @param version this program's version, which the new process logs
      */
     public static HandoverServer open(StateDirectory state, String version, ReplaceableProcess process) {
         return open(state, version, process, START);
     }
 
-    /** @param startLimit how long a new process may take from the release of the ports until it is ready */
+    /**
+     * Starts listening, with a custom start timeout.
+     *
+     * @param startLimit how long a new process may take to become ready after the ports are released
+     */
     static HandoverServer open(StateDirectory state, String version, ReplaceableProcess process, Duration startLimit) {
         HandoverServer server = new HandoverServer(state, version, process, startLimit);
         server.listen();
         return server;
     }
 
-    /** Does nothing if it listens already. */
+    /** Starts listening unless the server is closed or already listening. */
     private synchronized void listen() {
         if (closed || listening != null) {
             return;
         }
         try {
             directory.hold();
-            // Left by a process that was killed.
+            // Remove a stale socket left by a killed process.
             Files.deleteIfExists(socket);
             ServerSocketChannel opened = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
             listening = opened;
@@ -110,7 +118,7 @@ public final class HandoverServer implements AutoCloseable {
         }
     }
 
-    /** Lets the next process listen there. */
+    /** Releases the socket and its directory for the next process. */
     private synchronized void stopListening() {
         ServerSocketChannel open = listening;
         if (open != null) {
@@ -132,7 +140,7 @@ public final class HandoverServer implements AutoCloseable {
                 var unused = Worker.runOnce("handover-to", () -> serve(accepted));
             } catch (IOException e) {
                 log.debug("cannot accept a handover connection: {}", IoErrorText.text(e));
-                // There may be no free file descriptor for a while.
+                // Pause before retrying, so that this loop does not spin while the process is out of file descriptors.
                 LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
             }
         }
@@ -166,7 +174,12 @@ public final class HandoverServer implements AutoCloseable {
         }
     }
 
-    /** Returns whether a replacement has failed after everything was released. */
+    /**
+     * Handles a new process's request to replace this one.
+     *
+     * <p>Returns true only if the handover was rolled back: this process released its ports and files, and then had to
+     * take them back.
+     */
     private boolean greet(HandoverConnection connection, JsonNode hello) throws HandoverException {
         Optional<String> obstacle = hello.path("protocol").asInt() == HandoverConnection.PROTOCOL
                 ? process.obstacle()
@@ -199,7 +212,10 @@ public final class HandoverServer implements AutoCloseable {
         return wanted && !replace(connection, successor);
     }
 
-    /** Meanwhile it answers the questions about holds. */
+    /**
+     * Waits until the new process asks for the listening sockets. In the meantime, answers its queries about which
+     * applications have requests waiting for a deployment or wake-up.
+     */
     private JsonNode awaitRequestForSockets(HandoverConnection connection) throws HandoverException {
         while (true) {
             JsonNode request = connection.receive(HandoverConnection.HOLDS, HandoverConnection.SOCKETS, PREPARATION);
@@ -220,12 +236,18 @@ public final class HandoverServer implements AutoCloseable {
         offered.send(receiver(name));
     }
 
-    /** Only a name in the same directory, so that nobody else gets the descriptors. */
+    /**
+     * Resolves the receiver's socket name within the handover directory, so that descriptors cannot be sent anywhere
+     * else.
+     */
     private Path receiver(String name) {
         return directory.path().resolve(Path.of(name).getFileName());
     }
 
-    /** The new process serves already, so a failure ends only the flows. */
+    /**
+     * Sends the sockets of the UDP flows to the new process. A failure is only logged, because the new process is
+     * already serving and the flows will simply start again.
+     */
     private void passOn(DatagramHandover datagrams, String name) {
         try {
             if (!datagrams.descriptors().isEmpty()) {
@@ -254,7 +276,7 @@ public final class HandoverServer implements AutoCloseable {
             DatagramHandover datagrams = process.handOver(served);
             ObjectNode goodbye = connection.message(HandoverConnection.GOODBYE);
             datagrams.describe(goodbye);
-            // The new process listens there from now on.
+            // Stop listening on the handover socket, so that the new process can bind it.
             stopListening();
             connection.send(goodbye);
             passOn(datagrams, ready.path("to").asText());
@@ -262,11 +284,12 @@ public final class HandoverServer implements AutoCloseable {
             process.replaced(served);
             return true;
         } catch (HandoverException | IOException | RuntimeException | OutOfMemoryError e) {
-            // All of them, because this process must not stay without its ports.
+            // Catch unchecked failures too. This process has already released its ports and must take them back,
+            // whatever went wrong.
             log.warn("process {} did not take over, so this process continues to serve: {}", successor, e.getMessage());
             connection.abort("the running process continues to serve");
             if (e instanceof HandoverException known && known.kind() == Kind.SILENT) {
-                // It may hang, and hold the ports that this process needs.
+                // Kill the new process, because it may be hung while holding the ports that this process needs.
                 ProcessHandle.of(successor)
                         .filter(other -> !other.equals(ProcessHandle.current()))
                         .ifPresent(ProcessHandle::destroyForcibly);

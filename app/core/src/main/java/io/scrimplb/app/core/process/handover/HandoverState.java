@@ -19,34 +19,40 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
- * What a process gets from the one that it replaces.
+ * The state that a new process inherits from the process that it replaces.
  *
- * @param sockets file descriptors of the listening sockets, by address. Whoever has this record has to close them
- * @param ticketKeys keys with which clients resume TLS sessions
- * @param applications number of applications that clients can reach
- * @param otherMembers number of the other members in its cluster
+ * @param sockets the file descriptors of the listening sockets, by address. The owner of this record must close them
+ * @param ticketKeys the keys for TLS session resumption
+ * @param applications the number of applications that clients can reach
+ * @param otherMembers the number of other members in the old process's cluster
  */
 public record HandoverState(
         Map<ListenAddress, List<Integer>> sockets, List<byte[]> ticketKeys, int applications, int otherMembers) {
 
-    /** Of a process that replaces no other one. */
+    /** The empty state, for a process that is not replacing another. */
     public static final HandoverState NONE = new HandoverState(Map.of(), List.of(), 0, 0);
 
-    /** Descriptors in the order in which they are passed. */
+    /** Returns the descriptors in transfer order. */
     private List<Integer> descriptors() {
         return inOrder(sockets.keySet()).stream()
                 .flatMap(address -> sockets.getOrDefault(address, List.of()).stream())
                 .toList();
     }
 
-    /** TCP first, because a version that knows no UDP takes only the first descriptors. */
+    /**
+     * Returns the addresses in the order in which their descriptors are sent, TCP before UDP. A receiving process of an
+     * older version knows only the TCP listeners, and expects their descriptors to come first.
+     */
     private static List<ListenAddress> inOrder(Collection<ListenAddress> addresses) {
         return addresses.stream()
                 .sorted(Comparator.comparing(ListenAddress::udp))
                 .toList();
     }
 
-    /** Lists addresses in two arrays: {@code name} for TCP, and with {@code udp-} in front for UDP. */
+    /**
+     * Writes the TCP addresses to the array {@code name}, and the UDP addresses to an array whose name has the prefix
+     * {@code udp-}.
+     */
     static void writeAddresses(
             ObjectNode message,
             String name,
@@ -59,7 +65,7 @@ public record HandoverState(
         }
     }
 
-    /** Reads what {@link #writeAddresses} has written, TCP first. */
+    /** Reads the addresses written by {@link #writeAddresses}, with the TCP addresses first. */
     static Map<ListenAddress, JsonNode> readAddresses(JsonNode message, String name) throws IOException {
         Map<ListenAddress, JsonNode> found = new LinkedHashMap<>();
         for (JsonNode tcp : message.path(name)) {
@@ -71,7 +77,7 @@ public record HandoverState(
         return found;
     }
 
-    /** Describes everything but the descriptors. */
+    /** Writes all state except the descriptors to a message. */
     void describe(ObjectNode message) {
         writeAddresses(
                 message,
@@ -89,7 +95,7 @@ public record HandoverState(
         return json.put("address", address.getAddress().getHostAddress()).put("port", address.getPort());
     }
 
-    /** Reads an address; a host that is no IP address is refused. */
+    /** Reads a socket address. The host must be an IP literal. */
     static InetSocketAddress address(JsonNode json) throws IOException {
         InetAddress host = IpLiteral.parse(json.path("address").asText())
                 .orElseThrow(() -> new IOException("a listener has no IP address"));
@@ -131,9 +137,9 @@ public record HandoverState(
     }
 
     /**
-     * Copies the descriptors in this process.
+     * Duplicates the descriptors within this process.
      *
-     * @param state the directory for all state of this process, for a Unix socket that exists meanwhile
+     * @param state this process's state directory, in which a temporary Unix socket is created
      */
     public HandoverState copy(StateDirectory state) throws IOException {
         Map<ListenAddress, Integer> counts = new LinkedHashMap<>();

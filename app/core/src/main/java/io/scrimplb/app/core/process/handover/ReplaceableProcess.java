@@ -4,41 +4,52 @@ import io.scrimplb.proxy.transport.ListenAddress;
 import java.util.Optional;
 import java.util.Set;
 
-/** The running process, as a new one replaces it. The methods may block. Called by one thread at a time, in this order. */
+/**
+ * The callbacks through which the running process takes part in its own replacement. They may block, and are called one
+ * at a time in the order declared here.
+ */
 public interface ReplaceableProcess {
-    /** Why it cannot be replaced now; empty if it can. Any thread. */
+    /** Returns the reason why the process cannot be replaced now, or empty if it can. May be called on any thread. */
     Optional<String> obstacle();
 
-    /** Whether clients can be sent here. If so, the new process has to get ready too before it may replace this one. */
+    /**
+     * Returns whether this process is ready for clients. If so, the new process must also become ready before it takes
+     * over.
+     */
     boolean isReady();
 
-    /** Names of the applications that are being deployed or woken. After {@link #release}, nobody would let their requests go on. */
+    /**
+     * Returns the applications for which requests are queued until a deployment or wake-up finishes.
+     *
+     * <p>The new process delays the handover until this set is empty. Requests still queued at {@link #release} would
+     * never be forwarded.
+     */
     Set<String> held();
 
-    /** The sockets and keys for the new process. The descriptors still belong to this process. */
+    /** Returns the sockets and keys for the new process. This process keeps ownership of the descriptors. */
     HandoverState offer();
 
-    /** The new process has ended after {@link #offer} and before {@link #release}. */
+    /** Called if the new process exits after {@link #offer} but before {@link #release}. */
     void keep();
 
-    /** Leaves the cluster and frees the ports and files that only one process can have. Goes on serving clients. */
+    /** Leaves the cluster and releases the ports and files that cannot be shared, while continuing to serve clients. */
     void release();
 
     /**
-     * The new process is ready. This one stops reading UDP ports, until {@link #resume} if it comes to that.
+     * Called when the new process is ready. Stops reading from UDP ports, unless {@link #resume} is called later.
      *
-     * @param served addresses at which the new process listens with the same sockets
-     * @return its descriptors still belong to this process
+     * @param served the addresses whose sockets the new process now uses
+     * @return the UDP state; this process keeps ownership of its descriptors
      */
     DatagramHandover handOver(Set<ListenAddress> served);
 
     /**
-     * The new process has taken over. This one ends when its last clients have left.
+     * Called when the new process has taken over. This process exits once its last clients have disconnected.
      *
-     * @param served addresses at which the new process listens with the same sockets
+     * @param served the addresses whose sockets the new process now uses
      */
     void replaced(Set<ListenAddress> served);
 
-    /** The new process has failed after {@link #release}. This one takes back everything that it has freed. */
+    /** Called if the new process fails after {@link #release}. Reacquires everything that was released. */
     void resume();
 }

@@ -23,22 +23,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The running process, as the new one sees it that replaces it. The package description has the protocol. Used by one thread.
+ * The new process's side of the handover protocol, representing the running process to be replaced. The protocol is
+ * described in the package documentation. Not thread-safe.
  */
 public final class RunningProcess implements AutoCloseable {
     private static final Duration ANSWER = Duration.ofSeconds(10);
-    /** Leaving the cluster and writing the last state to a slow disk. */
+    /** Timeout for the old process to leave the cluster and write its final state, possibly to a slow disk. */
     private static final Duration RELEASE = Duration.ofSeconds(30);
 
-    /** A process that starts has its directory locked before it listens there. */
+    /**
+     * How long to wait for the handover socket. A starting process locks its directory before it listens on the socket.
+     */
     private static final Duration SEARCH = Duration.ofSeconds(5);
 
     private static final long SEARCH_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Time after the last hold in which {@code scrimp deploy} fetches its result. */
+    /**
+     * How long to keep delaying the handover after the old process has finished its last deployment or wake-up. This
+     * gives {@code scrimp deploy} time to fetch its result from the old process.
+     */
     private static final Duration AFTER_HOLD = Duration.ofSeconds(1);
 
-    /** Where descriptors arrive. Not longer than the name of the other socket, because the length of such a path is limited. */
+    /**
+     * File name of the Unix socket on which this process receives file descriptors.
+     *
+     * <p>The name must be no longer than that of the handover socket in the same directory. Otherwise its path could
+     * exceed the kernel's length limit.
+     */
     private static final String OWN_SOCKET =
             Long.toString(ProcessHandle.current().pid());
 
@@ -61,13 +72,13 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     /**
-     * Finds the process that uses a directory and asks whether it can be replaced.
+     * Finds the process that uses a state directory and asks whether it can be replaced.
      *
-     * @param state the directory for all state of a process
-     * @param lock a directory below it that a running process of any version has locked
-     * @param version of this program
-     * @return empty if there is none
-     * @throws HandoverException if there is one that cannot be replaced
+     * @param state the state directory
+     * @param lock the subdirectory that a running process of any version keeps locked
+     * @param version this program's version
+     * @return the process, or empty if none is running
+     * @throws HandoverException if a process is running but cannot be replaced
      */
     public static Optional<RunningProcess> find(StateDirectory state, String lock, String version)
             throws HandoverException {
@@ -108,7 +119,12 @@ public final class RunningProcess implements AutoCloseable {
         }
     }
 
-    /** The other process may refuse this one and hang up before it has read anything. Its reason can still be read then. */
+    /**
+     * Sends the hello message to the old process.
+     *
+     * <p>The old process may already have sent a refusal and closed the connection. The resulting write error is
+     * ignored, so that the caller goes on to read the reason for the refusal.
+     */
     private static void introduce(HandoverConnection connection, String version) throws HandoverException {
         try {
             connection.send(HandoverServer.introduction(connection, HandoverConnection.HELLO, version));
@@ -143,17 +159,17 @@ public final class RunningProcess implements AutoCloseable {
         }
     }
 
-    /** Whether clients could be sent there when this process started. */
+    /** Returns whether the old process was ready for clients when this process started. */
     public boolean wasReady() {
         return ready;
     }
 
-    /** Whether it still runs. Any thread, also after {@link #close}. */
+    /** Returns whether the old process is still running. May be called on any thread, even after {@link #close}. */
     public boolean isAlive() {
         return process.filter(ProcessHandle::isAlive).isPresent();
     }
 
-    /** Whether it has died since {@link #takeOver} began. */
+    /** Returns whether the old process has died since {@link #takeOver} began. */
     public boolean hasEnded() {
         if (!ended && !connection.isOpen()) {
             ended = true;
@@ -163,11 +179,12 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     /**
-     * Waits until the other process has no {@link ReplaceableProcess#held} applications, or has ended.
+     * Waits while the old process is holding requests for an application that is being deployed or woken up; see {@link
+     * ReplaceableProcess#held}. The wait also ends if the old process exits.
      *
-     * @param limit so that no backend can prevent a replacement
-     * @param enough ends the wait early
-     * @throws HandoverException if it does not answer
+     * @param limit the maximum wait, so that a backend with an endless deployment cannot block the replacement
+     * @param enough returns true to end the wait early
+     * @throws HandoverException if the old process does not respond
      */
     public void awaitHolds(Duration limit, BooleanSupplier enough) throws HandoverException {
         long start = System.nanoTime();
@@ -206,7 +223,7 @@ public final class RunningProcess implements AutoCloseable {
                     .path("applications")
                     .forEach(name -> names.add(name.asText()));
         } catch (HandoverException e) {
-            // If it has ended, the next step finds that too.
+            // Ignore the error if the old process has exited. The next step of the handover handles that case.
             if (e.kind() != Kind.GONE) {
                 throw e;
             }
@@ -215,10 +232,12 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     /**
-     * Takes the sockets, and lets the other process free its ports and files. It goes on serving clients. If it dies, this returns
-     * what has arrived.
+     * Receives the old process's listening sockets, and tells it to release its other ports and its files. The old
+     * process keeps serving clients for now.
      *
-     * @throws HandoverException if it does not do so. It then goes on as if nothing had happened
+     * <p>If the old process dies, this method returns the state received so far.
+     *
+     * @throws HandoverException if the old process does not cooperate; it then continues unchanged
      */
     public HandoverState takeOver() throws HandoverException {
         HandoverState inherited = HandoverState.NONE;
@@ -246,11 +265,12 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     /**
-     * Lets the other process end, because this one serves its clients now.
+     * Tells the old process to exit, because this process is now serving its clients.
      *
-     * @param served addresses at which this process listens with sockets of the other one
-     * @return what this process needs to go on at the UDP ports
-     * @throws HandoverException if the other process has taken back its ports, because this one was too slow. This one must end
+     * @param served the addresses on which this process listens with inherited sockets
+     * @return the state needed to continue the UDP flows
+     * @throws HandoverException if this process was too slow and the old process has reclaimed its ports. This process
+     *     must then exit
      */
     public DatagramHandover dismiss(Collection<ListenAddress> served) throws HandoverException {
         return dismiss(served, ANSWER);
@@ -273,22 +293,27 @@ public final class RunningProcess implements AutoCloseable {
             if (e.kind() == Kind.REFUSED) {
                 throw e;
             }
-            // It has died, or hangs. This process has all that it needs.
+            // Finish the handover even though the old process has died or hung. This process is already serving the
+            // clients.
             silent = e.kind() == Kind.SILENT;
             log.warn("the replaced process did not confirm the end of the handover: {}", e.getMessage());
         }
         return DatagramHandover.NONE;
     }
 
-    /** Lets the other process go on, because this one has failed. This one must have freed all ports and files before. */
+    /**
+     * Tells the old process to resume because this process has failed. This process must first release all ports and
+     * files.
+     */
     public void abort(String reason) {
         connection.abort(reason);
     }
 
-    /** Ends the connection, unless the other process still has to read that it is dismissed. */
+    /** Closes the connection, unless the old process was told to exit and has not responded. */
     @Override
     public void close() {
-        // It would take the end of the connection for the death of this process, and serve clients again.
+        // Leave the connection open if the old process has stopped responding. If it recovered and found the connection
+        // closed, it would assume that this process had died and start serving again.
         if (!silent) {
             connection.close();
         }

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells systemd that this process has started, and that it is the main one of its unit (sd_notify(3)). Without the second,
- * systemd would take the end of a replaced process for the end of the service.
+ * Notifies systemd that this process is ready and is now the main process of its unit (sd_notify(3)). Otherwise systemd
+ * would treat the exit of the replaced process as the end of the service.
  */
 public final class ServiceManager {
     private static final Logger log = LoggerFactory.getLogger(ServiceManager.class);
@@ -22,10 +22,10 @@ public final class ServiceManager {
     private ServiceManager() {}
 
     /**
-     * Says that this process is ready and is the main one.
+     * Notifies systemd, and then writes the process ID to the file named by {@code PIDFILE}, if that variable is set.
+     * The unit's reload command waits for that file. Does nothing unless {@code NOTIFY_SOCKET} is set.
      *
-     * @param environment of this process. Without {@code NOTIFY_SOCKET}, nothing happens. If {@code PIDFILE} names a file, the id of
-     *     the process is written there afterwards: the unit's reload waits for that
+     * @param environment the process environment
      */
     public static void ready(Map<String, String> environment) {
         String address = environment.getOrDefault("NOTIFY_SOCKET", "");
@@ -37,7 +37,8 @@ public final class ServiceManager {
             if (SocketApi.EPOLL.missing() == null) {
                 send(address, "READY=1\nMAINPID=" + pid);
             } else {
-                // Java itself has no datagrams on Unix sockets.
+                // Fall back to the systemd-notify command. Without Netty's native library, Java cannot write to
+                // systemd's Unix datagram socket.
                 new ProcessBuilder("systemd-notify", "--ready", "--pid=" + pid)
                         .inheritIO()
                         .start();
@@ -55,7 +56,7 @@ public final class ServiceManager {
         byte[] text = message.getBytes(StandardCharsets.UTF_8);
         byte[] path = address.getBytes(StandardCharsets.UTF_8);
         if (path[0] == '@') {
-            // An abstract socket, which has no file.
+            // A leading '@' denotes an abstract socket, whose real address starts with a zero byte.
             path[0] = 0;
         }
         Socket socket = Socket.newSocketDomainDgram();

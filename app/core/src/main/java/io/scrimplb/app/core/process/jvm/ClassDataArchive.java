@@ -20,11 +20,11 @@ import java.util.jar.JarFile;
 import java.util.zip.ZipEntry;
 
 /**
- * The program's classes as the JVM has them in memory (class data sharing, JEP 310 and 350). A process that maps this file
- * starts faster, and processes on one machine share the memory.
+ * A class data sharing archive (JEP 310 and 350) of the program's classes. A process that maps the archive starts
+ * faster and shares that memory with other processes on the machine.
  *
- * <p>An archive fits one jar and one build of the JVM. Both are in its name, so an archive that no longer fits is not found,
- * and the next one replaces it. If it does not fit although the name does, the JVM starts without it.
+ * <p>An archive is valid for only one jar and one JVM build. Both are encoded in its file name, so an outdated archive
+ * is ignored and then replaced. If the name matches but the archive is incompatible, the JVM starts without it.
  */
 public final class ClassDataArchive {
     private static final String PREFIX = "classes-";
@@ -48,22 +48,23 @@ public final class ClassDataArchive {
     }
 
     /**
-     * The archive of a jar for the JVM that runs this.
+     * Returns the archive for a jar and the current JVM.
      *
-     * @param directory where archives are kept
+     * @param directory the directory in which archives are stored
      */
     public static ClassDataArchive of(Path jar, Path directory) throws IOException {
         String version = Runtime.version().toString().replaceAll("[^0-9A-Za-z.+-]", "");
-        // As the JVM does, which compares size and time of the jar.
+        // Identify the jar by size and modification time, as the JVM does.
         String program = Files.size(jar) + "-" + Files.getLastModifiedTime(jar).to(TimeUnit.SECONDS);
         Path absolute = directory.toAbsolutePath().normalize();
         return new ClassDataArchive(jar, absolute, absolute.resolve(PREFIX + version + "-" + program + SUFFIX));
     }
 
     /**
-     * Creates the archive unless it is there, and removes those of other versions. Takes some seconds.
+     * Creates the archive if it does not exist, and removes the archives of other versions. This takes several seconds.
      *
-     * @throws IOException also if every user may write to the directory: the JVM runs whatever code an archive has
+     * @throws IOException on failure, or if the directory is world-writable, because the JVM executes any code in an
+     *     archive
      */
     public void ensure() throws IOException, InterruptedException {
         Files.createDirectories(directory);
@@ -80,7 +81,7 @@ public final class ClassDataArchive {
             Path created = work.resolve("archive");
             train(list);
             Files.write(list, ownClasses(), StandardOpenOption.APPEND);
-            // The archive has objects too, which only G1 can write.
+            // Create the archive with G1, the only garbage collector that can include heap objects in it.
             run(
                     "-XX:+UseG1GC",
                     "-Xshare:dump",
@@ -103,19 +104,22 @@ public final class ClassDataArchive {
     private void removeOthers() throws IOException {
         try (DirectoryStream<Path> old = Files.newDirectoryStream(directory, PREFIX + "*" + SUFFIX)) {
             for (Path each : old) {
-                // A process that uses it keeps it until it ends.
+                // Deleting an old archive is safe even while another process has it mapped.
                 Files.deleteIfExists(each);
             }
         }
     }
 
-    /** Lists the classes that processes usually need. Tries twice, because another program may take a port that the run has chosen. */
+    /**
+     * Runs the program briefly to record which classes it loads. A failed run is retried once, because another program
+     * may have taken a port that the run needed.
+     */
     private void train(Path list) throws IOException, InterruptedException {
         String[] arguments = {
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
             "-XX:DumpLoadedClassList=" + list,
-            // As the manifest does for 'java -jar'.
+            // Repeat the Add-Opens entry of the jar's manifest, which the JVM ignores when started with -cp.
             "--add-opens=java.base/java.nio=ALL-UNNAMED",
             "-cp",
             jar.toString(),
@@ -128,7 +132,7 @@ public final class ClassDataArchive {
         }
     }
 
-    /** All classes of the program itself, so that a process never needs the jar for one of them. */
+    /** Returns all of the program's own classes, so that none of them has to be loaded from the jar. */
     private List<String> ownClasses() throws IOException {
         try (JarFile program = new JarFile(jar.toFile())) {
             return program.stream()
@@ -148,7 +152,7 @@ public final class ClassDataArchive {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.endsWith("JAVA_OPTIONS") || key.equals("JAVA_TOOL_OPTIONS"));
         Process process = builder.start();
-        // Otherwise a process that hangs would be read for ever.
+        // Kill a hung process, because reading its output would otherwise block forever.
         Worker.named("training-limit").after(Duration.ofSeconds(LIMIT_SECONDS), process::destroyForcibly);
         String last = "";
         try (BufferedReader lines = process.inputReader()) {
@@ -163,15 +167,17 @@ public final class ClassDataArchive {
         }
     }
 
-    /** Whether this JVM has mapped such an archive. It has not if the archive does not fit. */
+    /** Returns whether this JVM has mapped the archive. This is false if the archive was incompatible. */
     public static boolean isInUse() {
         return Boolean.getBoolean(GIVEN)
                 && System.getProperty("java.vm.info", "").contains("sharing");
     }
 
     /**
-     * Options for the JVM that maps the archive. It gets the address that the archive was made for. Otherwise the JVM would
-     * change every page of it, which takes time, and no two processes could share it.
+     * Returns the JVM options for using the archive.
+     *
+     * <p>The options map the archive at a fixed address. At any other address, the JVM would have to patch every page,
+     * which slows startup and stops processes from sharing the memory.
      */
     public List<String> options() {
         return List.of(
@@ -179,7 +185,7 @@ public final class ClassDataArchive {
                 "-D" + GIVEN + "=true",
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:ArchiveRelocationMode=0",
-                // Not a word if the jar was replaced and the archive was not.
+                // Suppress the warning if the jar was replaced but the archive was not.
                 "-Xlog:cds=off",
                 "-Xlog:cds+dynamic=off");
     }

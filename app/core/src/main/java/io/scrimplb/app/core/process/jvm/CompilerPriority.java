@@ -9,18 +9,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lowers the priority of the JVM's optimizing compiler (C2), which otherwise takes turns with the event loop on a small machine. It needs
- * more than half a second of processor time in the first seconds. The quick compiler (C1) keeps its priority, because without it the code
- * stays interpreted. Only for Linux, and does nothing elsewhere.
+ * Lowers the thread priority of the JVM's optimizing compiler (C2) on Linux.
  *
- * <p>Clients notice the difference after a start. On one core at 3,000 requests a second, a niceness of 15 reduced the 99th percentile of
- * the latency in the first four seconds from 72-100 ms to about 35 ms.
+ * <p>Just after startup, C2 uses more than half a second of processor time, which delays requests on a small machine.
+ * In a test with 3,000 requests a second on one core, a niceness of 15 cut the 99th percentile latency of the first
+ * four seconds from 72-100 ms to about 35 ms.
+ *
+ * <p>The quick compiler (C1) keeps its priority, because code would otherwise stay interpreted.
  */
 public final class CompilerPriority {
-    /** With more processors, the JVM has several compiler threads. C2's threads would start C1's, which inherit the priority. */
+    /**
+     * The compiler's priority is lowered only on machines with at most this many processors.
+     *
+     * <p>On larger machines, compiler threads start more compiler threads, which inherit their priority. The low
+     * priority meant for the optimizing compiler (C2) could then spread to the quick compiler (C1).
+     */
     private static final int MOST_PROCESSORS = 2;
 
-    /** A quarter of the processor while the event loop is busy. With much less, code would wait minutes in its slowest compiled form. */
+    /**
+     * The niceness for the optimizing compiler's threads. It leaves them a quarter of the processor while the event
+     * loop is busy. With a much smaller share, hot code would wait minutes to be optimized.
+     */
     private static final String NICENESS = "5";
 
     private static final Path THREADS = Path.of("/proc/self/task");
@@ -31,19 +40,20 @@ public final class CompilerPriority {
 
     private CompilerPriority() {}
 
-    /** Returns at once. A failure has no consequences. */
+    /** Lowers the compiler's priority in the background. Failures are harmless. */
     public static void lower() {
         if (Runtime.getRuntime().availableProcessors() <= MOST_PROCESSORS && Files.isDirectory(THREADS)) {
             var unused = Worker.runOnce("compiler-priority", () -> lower(C2));
         }
     }
 
-    /** Lowers the priority of the threads with this name, of which Linux shows 15 characters. */
+    /** Lowers the priority of the threads with the given name, as truncated to 15 characters by Linux. */
     public static void lower(String name) {
         try (DirectoryStream<Path> threads = Files.newDirectoryStream(THREADS)) {
             for (Path thread : threads) {
                 if (name(thread).equals(name)) {
-                    // Java has no method for it. Linux counts a thread as a process here.
+                    // Run renice, because Java has no API for a thread's niceness. On Linux, renice accepts a thread id
+                    // in place of a process id.
                     new ProcessBuilder("renice", "-n", NICENESS, "-p", String.valueOf(thread.getFileName()))
                             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                             .redirectError(ProcessBuilder.Redirect.DISCARD)
@@ -60,7 +70,7 @@ public final class CompilerPriority {
         try {
             return Files.readString(thread.resolve("comm")).strip();
         } catch (IOException e) {
-            // It has just ended.
+            // The thread has just exited.
             return "";
         }
     }

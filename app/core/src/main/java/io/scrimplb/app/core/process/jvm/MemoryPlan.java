@@ -9,30 +9,34 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Divides the memory of a process. The JVM itself, its code and the program's classes take a fixed part. Of the rest, a
- * quarter is for buffers outside the heap, and three quarters are the heap. The documentation has the same table
- * ({@code operations.md}, 'Memory').
+ * Divides up the memory of a process. The JVM, its code and the program's classes take a fixed amount. A quarter of the
+ * remainder goes to off-heap buffers and three quarters to the heap. The same figures are documented in {@code
+ * operations.md}, 'Memory'.
  *
- * @param heapBytes limit of the heap
- * @param bufferBytes limit of buffers outside the heap
- * @param youngBytes part of the heap for new objects; 0 for a fifth. All of it is in use soon, even if little happens
+ * @param heapBytes the maximum heap size
+ * @param bufferBytes the maximum size of off-heap buffers
+ * @param youngBytes the size of the young generation, or 0 for a fifth of the heap. It soon becomes fully resident even
+ *     under light load
  * @param optimizing whether the JVM may use its optimizing compiler
  */
 public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing) {
     private static final long MB = 1L << 20;
 
-    /** Not more by itself: an idle process on a large machine needs no more than one on a small machine. */
+    /**
+     * Upper bound of the default memory limit. The default grows with the machine's memory, but is capped because a
+     * larger machine does not make an idle process need more.
+     */
     private static final long MOST_AUTOMATIC = 1024 * MB;
 
     private static final long LEAST_AUTOMATIC = 128 * MB;
 
-    /** From here on, the optimizing compiler is worth its memory. */
+    /** The smallest memory limit at which the optimizing compiler is worth its cost. */
     private static final long OPTIMIZING_FROM = 256 * MB;
 
-    /** What that compiler, its profiles and its code take under load. */
+    /** Memory used under load by the optimizing compiler, its profiles and its code. */
     private static final long OPTIMIZING_BYTES = 16 * MB;
 
-    /** Without the optimizing compiler, the quick one inlines more than it does as a first stage. */
+    /** Options that restrict the JVM to the C1 compiler and make C1 inline more than usual. */
     private static final List<String> QUICK = List.of(
             "-XX:TieredStopAtLevel=1",
             "-XX:C1InlineStackLimit=15",
@@ -40,9 +44,10 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
             "-XX:C1MaxTrivialSize=12");
 
     /**
-     * Keeps compiled code at 14 MB. In time every method is called often enough to be compiled, and Java up to 19 drops unused code only
-     * when its cache is nearly full. Here it begins when 40 % are free, so that the cache never fills. Later versions drop such code by
-     * themselves, and each time need a full collection for it.
+     * JVM options that limit compiled code to about 14 MB on Java 19 and earlier.
+     *
+     * <p>Those versions normally discard unused code only when the code cache is nearly full. These options set a 24 MB
+     * cache and start discarding when it is 60 % full. Later versions discard unused code without being told to.
      */
     private static final List<String> SWEEPING =
             List.of("-XX:ReservedCodeCacheSize=24m", "-XX:StartAggressiveSweepingAt=40");
@@ -50,9 +55,10 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     private static final int LAST_JAVA_WITH_SWEEPER = 19;
 
     /**
-     * Keeps each compilation of the optimizing compiler small. Forwarding consists of many short methods without long loops. With the JVM's
-     * own settings they are compiled again and again as parts of their callers, which takes four times as long and three times the memory.
-     * Until then they run in their slowest compiled form, and after each new kind of traffic again.
+     * Options that keep each compilation by the optimizing compiler (C2) small. The code that forwards requests
+     * consists of many short methods without long loops. By default, C2 inlines these methods into many callers and
+     * compiles them again for each, which takes four times as long and three times the memory. Until C2 has finished,
+     * the methods run as slow profiling code, and each new kind of traffic triggers another round of compilation.
      */
     private static final List<String> OPTIMIZING = List.of(
             "-XX:TieredStopAtLevel=4",
@@ -66,25 +72,29 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
             "-XX:MaxNodeLimit=25000",
             "-XX:NodeLimitFudgeFactor=1000");
 
-    /** What the native library of QUIC and the classes of HTTP/3 have resident. */
+    /** Resident memory of the native QUIC library and the HTTP/3 classes. */
     private static final long HTTP3_BYTES = 8 * MB;
 
-    /** What an idle process of a role has resident besides heap and buffers, and the smallest heap that it runs in. */
+    /**
+     * The memory needs of a role: its idle resident size excluding heap and buffers, and its minimum heap and buffer
+     * sizes.
+     */
     private record Baseline(long fixed, long leastHeap, long leastBuffers, long young) {
         static Baseline of(Role role) {
             return switch (role) {
                 case LOAD_BALANCER -> new Baseline(72 * MB, 24 * MB, 8 * MB, 0);
-                // Only a backend with a tunnel uses more than half of this heap, or any buffers to speak of.
+                // The sizes are for a backend that relays its traffic through a tunnel. Other backends use at most half
+                // of this heap and hardly any buffers.
                 case BACKEND -> new Baseline(60 * MB, 32 * MB, 32 * MB, 2 * MB);
             };
         }
     }
 
     /**
-     * Makes a plan. A limit that is too small for the role gives the smallest process that works.
+     * Creates a plan. If the limit is too small for the role, the result is the smallest plan that works.
      *
-     * @param limitBytes memory for the whole process; empty to choose it by the machine
-     * @param machineBytes memory of the machine or container
+     * @param limitBytes the memory for the whole process, or empty to derive it from the machine's size
+     * @param machineBytes the memory of the machine or container
      */
     public static MemoryPlan of(Role role, OptionalLong limitBytes, long machineBytes) {
         long limit = limitBytes.orElseGet(() -> automatic(role, machineBytes));
@@ -96,13 +106,13 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         return new MemoryPlan(heap, buffers, needs.young(), optimizing);
     }
 
-    /** As {@link #of}, for the machine or container that this process runs in. */
+    /** Like {@link #of}, for the machine or container in which this process runs. */
     public static MemoryPlan ofThisMachine(Role role, OptionalLong limitBytes) {
         OperatingSystemMXBean machine = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         return of(role, limitBytes, machine.getTotalMemorySize());
     }
 
-    /** The plan for a load balancer that also serves HTTP/3 within the same limit. */
+    /** Returns a plan that leaves room for HTTP/3 within the same total limit. */
     public MemoryPlan withHttp3() {
         Baseline needs = Baseline.of(Role.LOAD_BALANCER);
         long buffers = Math.max(needs.leastBuffers(), bufferBytes - HTTP3_BYTES / 4);
@@ -110,12 +120,18 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         return new MemoryPlan(heap, buffers, youngBytes, optimizing);
     }
 
-    /** The heap of this process that announced applications may take, with all that they cause: a third of what is free when it is idle. */
+    /**
+     * Returns the heap budget for announced applications and all state derived from them. It is a third of the heap
+     * that is free when the process is idle.
+     */
     public static long applicationHeapBytes() {
         return MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / 2;
     }
 
-    /** A backend needs the same everywhere. A load balancer gets a quarter, but no less than half of a small machine. */
+    /**
+     * Returns the default memory limit. A backend always gets the minimum. A load balancer gets a quarter of the
+     * machine's memory, or up to half on a small machine.
+     */
     private static long automatic(Role role, long machineBytes) {
         if (role == Role.BACKEND) {
             return 0;
@@ -128,26 +144,28 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         return bytes / MB * MB;
     }
 
-    /** Options for the JVM. Java 17 to 25 know them, or ignore those that are too new. */
+    /** Returns the JVM options for this plan. They work on Java 17 to 25; unknown options are ignored. */
     public List<String> options() {
         List<String> options = new ArrayList<>(List.of(
                 "-XX:+IgnoreUnrecognizedVMOptions",
                 "-XX:+UseSerialGC",
                 "-Xms6m",
                 "-Xmx" + heapBytes / MB + "m",
-                // The heap grows in smaller steps. The part for new objects grows with it, and is all in use soon.
+                // Grow the heap in small steps. A larger heap has a larger young generation, all of which soon occupies
+                // physical memory.
                 "-XX:MinHeapFreeRatio=20",
                 "-XX:NewRatio=4",
-                // A full collection leaves no garbage in place.
+                // Make a full collection compact the whole heap. By default it may leave some dead objects in place.
                 "-XX:MarkSweepDeadRatio=0",
                 "-Xss256k",
                 "-XX:MaxDirectMemorySize=" + bufferBytes / MB + "m",
                 "-XX:TrimNativeHeapInterval=5000",
-                // Without these, two threads of an idle JVM wake five times a second.
+                // Run the JVM's housekeeping less often. By default it wakes an idle process five times a second.
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:AsyncDeflationInterval=10000",
                 "-XX:GuaranteedSafepointInterval=10000",
-                // Java 17 would generate and load a class for each constructor that reflection has called 15 times.
+                // After 15 reflective calls to a constructor, Java 17 generates and loads a class for it. Turn that
+                // off.
                 "-Dsun.reflect.inflationThreshold=" + Integer.MAX_VALUE,
                 "-XX:-UsePerfData"));
         options.addAll(optimizing ? OPTIMIZING : QUICK);

@@ -15,14 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves memory in a JVM that was started without options, by plain {@code java -jar}. It cannot limit the heap, but it can
- * do without the optimizing compiler, and it returns memory that the JVM has freed to the system. Both go through the
- * diagnostic commands of the JVM. Other JVMs than HotSpot may lack them; then nothing happens.
+ * Reduces the memory use of a JVM that was started with plain {@code java -jar}. It cannot limit the heap, but it can
+ * disable the optimizing compiler and return freed memory to the operating system. Both use HotSpot's diagnostic
+ * commands; on a JVM without them, nothing happens.
  */
 public final class MemorySaver {
     private static final Logger log = LoggerFactory.getLogger(MemorySaver.class);
 
-    /** The C library keeps freed memory. Most of it is left by the JVM's compilers in the first seconds. */
+    /**
+     * Interval for trimming the native heap. The C library retains freed memory, mostly from JIT compilation in the
+     * first seconds.
+     */
     private static final long TRIM_SECONDS = 10;
 
     private static final String NO_OPTIMIZING_COMPILER = "[{match: \"*.*\", c2: {Exclude: true}}]";
@@ -30,11 +33,10 @@ public final class MemorySaver {
     private MemorySaver() {}
 
     /**
-     * Starts a daemon thread that saves memory from now on. Does nothing if the JVM was started with options of its own,
-     * since those are somebody's decision. Call it early: the optimizing compiler takes most of its memory during the
-     * start.
+     * Starts a daemon thread that keeps memory use low. Does nothing if the user has chosen explicit JVM options. Call
+     * this early, because the optimizing compiler allocates most of its memory during startup.
      *
-     * @param limitBytes as for {@link MemoryPlan#of}
+     * @param limitBytes see {@link MemoryPlan#of}
      */
     public static void start(Role role, OptionalLong limitBytes) {
         if (!hasOwnOptions(ManagementFactory.getRuntimeMXBean().getInputArguments())) {
@@ -43,7 +45,9 @@ public final class MemorySaver {
         }
     }
 
-    /** System properties ({@code -D}) and agents do not count. */
+    /**
+     * Returns whether the arguments include JVM tuning options. System properties ({@code -D}) and agents do not count.
+     */
     static boolean hasOwnOptions(List<String> arguments) {
         return arguments.stream().anyMatch(argument -> argument.startsWith("-X"));
     }
@@ -66,7 +70,7 @@ public final class MemorySaver {
         }
     }
 
-    /** The command reads its instructions from a file. */
+    /** Disables C2 with a compiler directive, which has to be passed in a file. */
     private static void excludeOptimizingCompiler() throws IOException, ReflectiveOperationException {
         Path file = Files.createTempFile("scrimp-compiler", ".json");
         try {
@@ -78,8 +82,8 @@ public final class MemorySaver {
     }
 
     /**
-     * The heap keeps the size that the start has given it, and all of it is in use soon. One full collection returns the rest, and the heap
-     * grows in smaller steps from then on.
+     * Shrinks the heap with one full collection and makes it grow in smaller steps. Otherwise the heap would keep its
+     * large initial size, and ongoing allocation would soon make all of it occupy physical memory.
      */
     private static void shrinkHeap() {
         HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
@@ -88,7 +92,10 @@ public final class MemorySaver {
         System.gc();
     }
 
-    /** Runs a line of {@code jcmd}. The public way leads through the server of JMX, which takes megabytes. The jar's manifest opens this one. */
+    /**
+     * Runs a {@code jcmd} command through an internal class that the jar's manifest opens. The public API needs the JMX
+     * server, which costs several megabytes.
+     */
     private static void command(String line) throws ReflectiveOperationException {
         Class<?> commands = Class.forName("com.sun.management.internal.DiagnosticCommandImpl");
         Method instance = commands.getDeclaredMethod("getDiagnosticCommandMBean");

@@ -1,6 +1,6 @@
 /**
- * Keeps the JVM of a process small and makes it start quickly: chooses its options before it starts, and saves memory in
- * one that was started without options.
+ * Reduces the JVM's memory use and startup time. This package chooses JVM options before a process starts, and tunes a
+ * JVM that was started without options.
  */
 @NullMarked
 package io.scrimplb.app.core.process.jvm;

@@ -10,9 +10,12 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Another program that runs. The variables {@code SCRIMP_*} are removed from its environment, because they may hold secrets. */
+/**
+ * A running child process. The {@code SCRIMP_*} variables are removed from its environment, because they may hold
+ * secrets.
+ */
 public final class Program {
-    /** How much of its output is kept. */
+    /** Maximum amount of output that is captured. */
     private static final int MAX_OUTPUT_BYTES = 2_000;
 
     private static final int MAX_QUOTED_CHARACTERS = 500;
@@ -27,7 +30,11 @@ public final class Program {
         this.process = process;
     }
 
-    /** @throws IOException if it cannot be started; the message is one line */
+    /**
+     * Starts a program.
+     *
+     * @throws IOException with a one-line message if the program cannot be started
+     */
     public static Program start(List<String> command) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.startsWith("SCRIMP_"));
@@ -49,17 +56,17 @@ public final class Program {
         return process.isAlive();
     }
 
-    /** Writes a line to its standard input. */
+    /** Writes a line to the program's standard input. */
     public void say(String line) throws IOException {
         process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
         process.getOutputStream().flush();
     }
 
     /**
-     * Closes its input and waits for its end. After the limit, it is killed with its children.
+     * Closes the program's input and waits for it to exit. On timeout, the program and its descendants are killed.
      *
-     * @return the start of its output, as one line
-     * @throws IOException unless it exits with 0 in time; the message is one line with its output
+     * @return the beginning of the output, as a single line
+     * @throws IOException unless the program exits with status 0 in time; the one-line message includes its output
      */
     public String finish(Duration limit) throws IOException {
         boolean ended = false;
@@ -67,7 +74,8 @@ public final class Program {
             closeInput();
             ended = process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
             if (ended) {
-                // A child that it left behind may keep the pipe open.
+                // Wait only briefly for the remaining output, because a child of the program may keep the pipe open
+                // indefinitely.
                 outputEnded.await(1, TimeUnit.SECONDS);
             }
         } catch (InterruptedException e) {
@@ -92,7 +100,10 @@ public final class Program {
                         : ": " + output.substring(0, Math.min(output.length(), MAX_QUOTED_CHARACTERS))));
     }
 
-    /** Waits for its end, and sends it the signal TERM after the limit. Returns its exit status; 137 if it had to be killed. */
+    /**
+     * Waits for the program to exit, sending SIGTERM on timeout. Returns the exit status, or 137 if the program had to
+     * be killed.
+     */
     public int stopAfter(Duration limit) throws IOException {
         closeInput();
         try {
@@ -112,7 +123,7 @@ public final class Program {
         try {
             process.getOutputStream().close();
         } catch (IOException e) {
-            // It has ended already, and its exit status says why.
+            // The program has already exited, and its exit status gives the reason.
         }
     }
 
@@ -127,7 +138,7 @@ public final class Program {
                 }
             }
         } catch (IOException e) {
-            // The program was killed; what it said until then is kept.
+            // The program was killed. Keep the output captured so far.
         }
     }
 }

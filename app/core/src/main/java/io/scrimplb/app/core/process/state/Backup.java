@@ -43,30 +43,31 @@ import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a machine's configuration and state, in memory. On disk it is a ZIP archive: {@value #INDEX} lists the places with their
- * items, and the entry {@code 0/a/b} has the content of {@code a/b} in the first place. Immutable.
+ * An in-memory copy of a machine's configuration and state files. On disk it is a ZIP archive in which {@value #INDEX}
+ * lists the backed-up locations ("places") and their items. For example, the entry {@code 0/a/b} holds the file {@code
+ * a/b} of place 0. Immutable.
  *
- * @param leftOut links and special files, which are not copied
+ * @param leftOut the symbolic links and special files that were skipped
  */
 public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     /** Limit for all files together. A state directory with 100,000 bans has about 10 MB. */
     static final int MAX_BYTES = 64 << 20;
 
-    /** The beginning of the names that a restoration gives to what it keeps or has not finished. */
+    /** Name prefix of the directories in which a restore stages new files and keeps the previous files. */
     static final String KEPT = ".before-restore-";
 
     private static final String INDEX = "scrimp-backup.json";
     private static final int FORMAT = 1;
 
-    /** How often a directory is read before it counts as one that never rests. */
+    /** Maximum number of attempts to read a consistent snapshot of a changing directory. */
     private static final int ATTEMPTS = 20;
 
     /**
-     * A directory with all that is in it, or a single file.
+     * A backed-up directory tree or single file.
      *
-     * @param path absolute
-     * @param usual whether it is the default state directory, which another machine may have elsewhere
-     * @param items the place itself first, and each directory before what it contains
+     * @param path the absolute path
+     * @param usual whether this is the default state directory, whose location may differ on another machine
+     * @param items the root first, with each directory before its contents
      */
     public record Place(Path path, boolean usual, List<Item> items) {
         public long files() {
@@ -75,9 +76,11 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     }
 
     /**
-     * @param name relative to its place; empty for the place itself
-     * @param permissions such as {@code rw-r-----}
-     * @param content null for a directory
+     * A file or directory in the backup.
+     *
+     * @param name the path relative to the place; empty for the place's root
+     * @param permissions the permissions in the form {@code rw-r-----}
+     * @param content the file's content, or null for a directory
      */
     public record Item(
             String name,
@@ -87,18 +90,18 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
             FileTime modified,
             @Nullable ByteBuffer content) {}
 
-    /** Opens a file below a directory, and follows no link on the way there. */
+    /** Opens a file under a directory without following any symbolic links. */
     @FunctionalInterface
     public interface Opener {
         FileChannel open(Path root, Path file) throws IOException;
     }
 
     /**
-     * Copies files while processes may be using them. Each place is copied as it was at one moment.
+     * Creates a backup of files that may be in use. Each place is copied as a consistent snapshot.
      *
-     * @param paths directories and files that exist; one that lies in another is taken once
+     * @param paths existing directories and files; nested paths are copied only once
      * @param usual the default state directory
-     * @param archive is not copied if it lies there
+     * @param archive the output file, which is excluded from the backup
      */
     public static Backup take(Collection<Path> paths, Path usual, Path archive, Opener opener) throws IOException {
         SortedSet<Path> absolute = new TreeSet<>();
@@ -115,7 +118,12 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         return new Backup(Instant.now(), List.copyOf(places), List.copyOf(leftOut));
     }
 
-    /** Refuses a path with a link by which a user could lead root to files that are not theirs. */
+    /**
+     * Checks that the path contains no unsafe symbolic link, and returns it.
+     *
+     * <p>A link is unsafe if it belongs to an untrusted user and points to someone else's file. Such a link could trick
+     * root into backing up or overwriting that file.
+     */
     static Path checked(Path path) throws IOException {
         Set<String> trusted = Set.copyOf(List.of("root", System.getProperty("user.name")));
         for (Path part = path; part != null; part = part.getParent()) {
@@ -157,7 +165,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         if (path.equals(archive) || isOfRunningProcess(name)) {
             return;
         }
-        // The user of a service can put links here, and root must not follow them.
+        // Do not follow symbolic links. This code may run as root, and the service user can create links in this
+        // directory.
         PosixFileAttributes about = Files.readAttributes(path, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
         if (!about.isDirectory() && !about.isRegularFile()) {
             leftOut.add(path);
@@ -165,7 +174,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         }
         ByteBuffer content = null;
         if (about.isRegularFile()) {
-            // A directory on the way may have become a link by now.
+            // Open the file without following symbolic links. An attacker may have replaced a parent directory with a
+            // link since it was checked.
             Path top = path.equals(root) ? Objects.requireNonNull(root.getParent()) : root;
             try (InputStream in = Channels.newInputStream(opener.open(top, path))) {
                 content = readWithin(in, into, root);
@@ -176,7 +186,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                 about.owner().getName(),
                 about.group().getName(),
                 PosixFilePermissions.toString(about.permissions()),
-                // That of a directory changes with each file that is left out.
+                // Store no modification time for directories. Even files excluded from the backup affect that time, so
+                // two backups of the same content would differ.
                 content == null ? FileTime.fromMillis(0) : about.lastModifiedTime(),
                 content));
         if (about.isDirectory()) {
@@ -188,7 +199,10 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         }
     }
 
-    /** Locks, sockets and their descriptions, files that are being written, and what a restoration has kept. */
+    /**
+     * Returns whether a file is excluded from backups: locks, sockets and their metadata, partly written files, and
+     * files kept by a restore.
+     */
     private static boolean isOfRunningProcess(String name) {
         return name.startsWith(KEPT)
                 || name.matches("handover|admin-[^/]+/(?!token$).*|(.*/)?" + StateDirectory.LOCK_FILE)
@@ -208,7 +222,7 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         return ByteBuffer.wrap(bytes);
     }
 
-    /** Creates or replaces an archive that only this user can read. It is on disk when this returns. */
+    /** Writes the archive durably, replacing any existing file. Only the current user can read it. */
     public void write(Path archive) throws IOException {
         Path directory = Objects.requireNonNull(archive.toAbsolutePath().getParent());
         Path fresh = Files.createTempFile(directory, ".scrimp-backup", ".new");
@@ -254,9 +268,9 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     }
 
     /**
-     * Reads an archive completely.
+     * Reads a whole archive into memory.
      *
-     * @throws IOException also if it is no backup, or damaged
+     * @throws IOException if the file is unreadable, corrupt or not a backup
      */
     public static Backup read(Path archive) throws IOException {
         try (ZipFile zip = new ZipFile(archive.toFile())) {

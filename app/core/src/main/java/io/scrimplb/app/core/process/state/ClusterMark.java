@@ -1,25 +1,36 @@
 package io.scrimplb.app.core.process.state;
 
 /**
- * Says in a state file for which cluster and with which secret it was written. The state of a cluster outlives a change of its secret,
- * except for what limited join tokens of a retired secret have announced.
+ * Identifies the cluster and the cluster secret that were in use when a state file was written.
  *
- * @param name of the cluster
- * @param secret a short digest of its secret, without a hyphen
- * @param previousSecret the same of the secret that is still accepted during a change; else as {@code secret}
+ * <p>The secret is recorded because it signs restricted join tokens. Once a secret is retired, saved announcements from
+ * backends that joined with its tokens are invalid. Other saved state stays valid.
+ *
+ * @param name the cluster name
+ * @param secret a short digest of the secret, containing no hyphen
+ * @param previousSecret the digest of the old secret while it is still accepted; otherwise equal to {@code secret}
  */
 public record ClusterMark(String name, String secret, String previousSecret) {
-    /** What a file gets. One line. */
+    /** Returns the cluster name and the secret's digest as one line, for storing in a state file. */
     public String text() {
         return name + "-" + secret;
     }
 
-    /** Whether a file with this {@link #text} belongs to this cluster. */
+    /**
+     * Returns whether a state file belongs to this cluster.
+     *
+     * @param written the value of {@link #text} that was stored in the file
+     */
     public boolean isSameCluster(String written) {
         return written.startsWith(name + "-") && written.lastIndexOf('-') == name.length();
     }
 
-    /** Whether the join tokens that were valid when such a file was written still are. */
+    /**
+     * Returns whether a state file was written under a secret that is still accepted. If so, the join tokens from that
+     * time are still valid.
+     *
+     * @param written the cluster identifier stored in the file
+     */
     public boolean keepsTokensOf(String written) {
         return written.equals(text()) || written.equals(name + "-" + previousSecret);
     }

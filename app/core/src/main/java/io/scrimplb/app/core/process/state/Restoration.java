@@ -27,11 +27,11 @@ import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts the files of a {@link Backup} back. Everything is written beside the present files before any of them is moved, so a full disk
- * changes nothing. The present files are kept. Not thread-safe.
+ * Restores the files of a {@link Backup}. All files are staged before any existing file is moved, so running out of
+ * disk space changes nothing. The previous files are kept. Not thread-safe.
  */
 public final class Restoration {
-    /** How deep in a state directory the locks lie. */
+    /** Maximum depth of lock files within a state directory. */
     private static final int LOCK_DEPTH = 4;
 
     private static final String UID = "unix:uid";
@@ -39,16 +39,19 @@ public final class Restoration {
     private static final int WRITABLE_BY_OTHERS = 0b000_010_010;
 
     /**
-     * One place.
+     * The restore of one backed-up location.
      *
-     * @param target the directory or file on this machine
+     * @param target the destination directory or file on this machine
      */
     public record Step(Backup.Place place, Path target) {
         private boolean isFile() {
             return place.items().get(0).content() != null;
         }
 
-        /** Where the moves happen. The target itself may be a mount point, so it stays. */
+        /**
+         * Returns the directory that receives the restored files. Only its contents are replaced, because the directory
+         * itself may be a mount point and cannot then be moved.
+         */
         private Path directory() {
             return isFile() ? Objects.requireNonNull(target.getParent()) : target;
         }
@@ -56,7 +59,11 @@ public final class Restoration {
 
     private final List<Step> steps;
 
-    /** @param usual the default state directory of this machine */
+    /**
+     * Prepares a restore.
+     *
+     * @param usual the default state directory of this machine
+     */
     public Restoration(Backup backup, Path usual) {
         this.steps = backup.places().stream()
                 .map(place -> new Step(place, place.usual() ? usual.toAbsolutePath() : place.path()))
@@ -67,7 +74,10 @@ public final class Restoration {
         return steps;
     }
 
-    /** A state directory that a running process uses. That process would overwrite what is restored. */
+    /**
+     * Returns a target directory that is in use by a running process, if any. That process would overwrite the restored
+     * files.
+     */
     public Optional<Path> inUse() throws IOException {
         for (Step step : steps) {
             if (Files.isDirectory(step.target()) && hasLock(step.target().toRealPath())) {
@@ -97,7 +107,7 @@ public final class Restoration {
         }
     }
 
-    /** Returns the directories that have the files from before. */
+    /** Restores the files and returns the directories that hold the previous files. */
     public List<Path> run() throws IOException {
         Map<Step, Path> staged = new IdentityHashMap<>();
         List<Closeable> taken = new ArrayList<>();
@@ -136,8 +146,9 @@ public final class Restoration {
     }
 
     /**
-     * Lets only root change a directory, until the result is closed. Its owner could otherwise put a link in the place of the files that
-     * are being written, and so have root write anywhere.
+     * Temporarily restricts write access to a directory to root. Closing the returned object lifts the restriction.
+     * Without the restriction, the directory's owner could swap in a symbolic link and make root write to an arbitrary
+     * path.
      */
     private static Closeable takeOver(Path directory) throws IOException {
         if (!System.getProperty("user.name").equals("root")) {
@@ -161,7 +172,12 @@ public final class Restoration {
         }
     }
 
-    /** @param owner of the place on this machine, such as the user of the package's service. Gets what belonged to its owner there */
+    /**
+     * Writes the files of a step to the staging directory.
+     *
+     * @param owner the user who owns the target on this machine, such as the service user. Files that had the same
+     *     owner as the backed-up directory are assigned to this user
+     */
     private static void write(Step step, Path stage, String owner) throws IOException {
         Backup.Item top = step.place().items().get(0);
         for (Backup.Item item : step.place().items()) {
@@ -187,7 +203,8 @@ public final class Restoration {
         try {
             view.setGroup(names.lookupPrincipalByGroupName(item.group()));
         } catch (IOException noSuchGroup) {
-            // Another group must not get its rights.
+            // The original group could not be set, so remove the group permissions. They would otherwise apply to the
+            // wrong group.
             permissions.removeIf(one -> one.name().startsWith("GROUP"));
         }
         view.setPermissions(permissions);

@@ -17,10 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One file that helps after a restart; see {@link SavedStates#file}. Its own worker writes it, so a disk that hangs holds up nobody.
- * The latest text wins. A failed write is repeated, and logged once until one succeeds. Thread-safe.
+ * A file that preserves state across restarts; see {@link SavedStates#file}. Thread-safe.
  *
- * <p>What has to be on disk before the next step, such as an order for a machine, belongs in a {@link StateDirectory} directly.
+ * <p>The file is written in the background, so a hung disk never blocks callers. If several updates are waiting, only
+ * the latest is written. A failed write is retried, and repeated failures are logged only once.
+ *
+ * <p>If data must be on disk before the caller continues, write it directly to a {@link StateDirectory} instead.
  */
 public final class SavedState {
     private static final Duration RETRY = Duration.ofSeconds(2);
@@ -31,7 +33,7 @@ public final class SavedState {
     private final String consequence;
     private final Worker worker;
 
-    /** The files of the same state, this one included. Their failures count as one. */
+    /** All files that make up the same state, including this file. Their failures are reported as a single problem. */
     private final List<SavedState> parts;
 
     // Guarded by this.
@@ -40,7 +42,7 @@ public final class SavedState {
     private Duration plannedDelay = Duration.ZERO;
     private boolean closed;
 
-    /** The result of the next write; null if none is needed. */
+    /** The result of the pending write, or null if no write is pending. */
     private @Nullable CompletableFuture<Optional<String>> next;
 
     /** The result of the most recent call of {@link #save}. */
@@ -58,13 +60,16 @@ public final class SavedState {
         this.parts = parts;
     }
 
-    /** Reads the text of a file. Any exception means that it is damaged. */
+    /** Parses the text of a file. Any exception marks the file as corrupt. */
     @FunctionalInterface
     public interface Parser<T> {
         T parse(String text) throws IOException;
     }
 
-    /** What an earlier run has saved. Empty if there is no file, or if it cannot be used, which is logged. Blocks. */
+    /**
+     * Reads the state saved by an earlier run. Returns empty if the file is missing or unusable; the latter is logged.
+     * This method blocks.
+     */
     public <T> Optional<T> read(Parser<T> parser) {
         String text = null;
         try {
@@ -91,23 +96,28 @@ public final class SavedState {
         }
     }
 
-    /** Says how to make the text that was read, so that a long one need not stay in memory. Writes nothing. */
+    /**
+     * Frees the in-memory copy of the file's text. That copy is kept after reading, in case the file has to be
+     * rewritten. From now on, the given supplier regenerates the text instead, which saves memory if the text is long.
+     * Nothing is written.
+     */
     public synchronized void holds(Supplier<String> text) {
         latest = text;
     }
 
-    /** As {@link #save(Duration, Supplier)}, without delay. */
+    /** Like {@link #save(Duration, Supplier)}, with no delay. */
     public CompletableFuture<Optional<String>> save(Supplier<String> text) {
         return save(Duration.ZERO, text);
     }
 
     /**
-     * Replaces the file. Returns at once.
+     * Schedules a write of the file and returns immediately.
      *
-     * @param delay how long the write may wait, so that many changes cause one
-     * @param text at most 4 MB. Called on the file's worker, perhaps several times or never
-     * @return why neither this text nor a later one is on disk; empty if one is. Not completed while the disk hangs. Shared with other
-     *     callers
+     * @param delay how long the write may be deferred to coalesce changes
+     * @param text supplies at most 4 MB of text. It is called on the file's worker, possibly several times or not at
+     *     all
+     * @return a future, shared with other callers, that completes empty once this or a later text is on disk, or with
+     *     an error message. It does not complete while the disk hangs
      */
     public synchronized CompletableFuture<Optional<String>> save(Duration delay, Supplier<String> text) {
         if (closed) {
@@ -127,7 +137,10 @@ public final class SavedState {
         return next;
     }
 
-    /** Returns the result of saving the latest text. A write that is delayed, or waiting for a retry, starts at once. */
+    /**
+     * Returns the result of saving the latest text. If the write is delayed or waiting for a retry, this call starts it
+     * immediately.
+     */
     public synchronized CompletableFuture<Optional<String>> saved() {
         if (next != null && !closed) {
             saveAgain(Duration.ZERO);
@@ -135,7 +148,7 @@ public final class SavedState {
         return lastResult;
     }
 
-    /** Writes the latest text regularly, for a file that says when it was written. */
+    /** Rewrites the file periodically. This is for files that contain their own timestamp. */
     public void refreshEvery(Duration pause) {
         worker.every(pause, () -> saveAgain(Duration.ZERO));
     }
@@ -163,7 +176,7 @@ public final class SavedState {
         }
     }
 
-    /** Writes the latest text on this thread. Returns why that has failed. */
+    /** Writes the latest text on the calling thread. Returns an error message on failure. */
     Optional<String> write() {
         Supplier<String> text;
         synchronized (this) {
@@ -186,7 +199,10 @@ public final class SavedState {
         }
     }
 
-    /** The directory cannot be used, which was logged. */
+    /**
+     * Turns off warnings about failures to read this file. Call this after logging that the whole state directory is
+     * unusable.
+     */
     void unavailable() {
         unavailable = true;
     }
@@ -198,7 +214,7 @@ public final class SavedState {
                 .toList();
     }
 
-    /** Accepts no more texts, and begins the last write. */
+    /** Stops accepting new text and starts the final write. */
     synchronized void flush() {
         closed = true;
         if (next != null) {

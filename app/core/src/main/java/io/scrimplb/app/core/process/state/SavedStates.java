@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /** The {@link SavedState} files of a process, in a directory that only one process writes. Thread-safe. */
 public final class SavedStates implements AutoCloseable {
-    /** Below the state directory. Locked by every running load balancer. */
+    /** The subdirectory of the state directory that every running load balancer uses and locks. */
     public static final String DIRECTORY = "cluster";
 
     /** The directory of a backend, which may share its state directory with a load balancer. */
@@ -31,29 +31,39 @@ public final class SavedStates implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /**
-     * @param state directory for all state of this process
-     * @param workers creates the worker of each file, as {@link Worker#named} does
+     * Creates the state files of a load balancer.
+     *
+     * @param state this process's state directory
+     * @param workers creates a worker for each file, like {@link Worker#named}
      */
     public SavedStates(StateDirectory state, Function<String, Worker> workers) {
         this(state, DIRECTORY, workers);
     }
 
-    /** @param name of the directory below {@code state} */
+    /**
+     * Creates the state files in a given subdirectory.
+     *
+     * @param name the name of the subdirectory of {@code state}
+     */
     public SavedStates(StateDirectory state, String name, Function<String, Worker> workers) {
         this.directory = state.below(name).forThisProcessAlone();
         this.workers = workers;
     }
 
     /**
-     * Adds a file. Does not touch the disk, so a constructor may call it.
+     * Registers a file. This does not access the disk, so it is safe to call from a constructor.
      *
-     * @param consequence for the log, if it cannot be written, such as {@code after a restart, all bans are forgotten}
+     * @param consequence the impact to log if the file cannot be written, such as {@code after a restart, all bans are
+     *     forgotten}
      */
     public SavedState file(String name, String consequence) {
         return files(List.of(name), consequence).get(0);
     }
 
-    /** As {@link #file}, for the parts of a large state. They are written one after the other, so only one text is in memory. */
+    /**
+     * Like {@link #file}, for a large state that is split across files. The files are written sequentially, so only one
+     * text is in memory at a time.
+     */
     public List<SavedState> files(List<String> names, String consequence) {
         Worker worker = workers.apply("save-" + names.get(0));
         List<SavedState> added = new ArrayList<>();
@@ -62,7 +72,10 @@ public final class SavedStates implements AutoCloseable {
         return added;
     }
 
-    /** Locks the directory. If that fails, each write tries again, since the previous process may be about to end. */
+    /**
+     * Tries to lock the state directory. A previous process that is about to exit may still hold the lock. A failure is
+     * therefore only logged, and each later write tries again.
+     */
     public void open() {
         try {
             directory.hold();
@@ -77,9 +90,9 @@ public final class SavedStates implements AutoCloseable {
     }
 
     /**
-     * Locks the directory unless this process has it already.
+     * Locks the directory unless this process already holds the lock.
      *
-     * @throws IOException if another process has it, or if it cannot be written
+     * @throws IOException if another process holds the lock or the directory is not writable
      */
     public void hold() throws IOException {
         if (closed.get()) {
@@ -88,12 +101,12 @@ public final class SavedStates implements AutoCloseable {
         directory.hold();
     }
 
-    /** Where the file of a name is. */
+    /** Returns the path of the named file. */
     public Path path(String name) {
         return directory.path().resolve(name);
     }
 
-    /** The files whose last write has failed. */
+    /** Returns the problems of the files whose last write failed. */
     public List<Problem> problems() {
         return files.stream()
                 .flatMap(file -> file.problems().stream())
@@ -112,7 +125,10 @@ public final class SavedStates implements AutoCloseable {
         }
     }
 
-    /** Writes every file again after {@link #close}, because a process that failed to replace this one has written there. Blocks. */
+    /**
+     * Writes this process's state to all files again, after {@link #close}. This is needed when a handover fails,
+     * because the new process may already have overwritten the files. This method blocks.
+     */
     public void restore() {
         files.forEach(SavedState::write);
         directory.close();

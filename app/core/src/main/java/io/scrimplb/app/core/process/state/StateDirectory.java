@@ -25,15 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A directory for state that is kept over restarts. Its permissions are 0700, even if it existed before, and those of
- * its files 0600. A file is always replaced as a whole: after a crash or a power failure, either the old or the new
- * content is there. Thread-safe as long as no two threads write the same file.
+ * A directory for state that persists across restarts. The directory is set to mode 0700, even if it already exists,
+ * and its files to 0600. Files are replaced atomically, so a crash or power failure leaves either the old or the new
+ * content. Thread-safe as long as no two threads write the same file.
  */
 public final class StateDirectory {
 
     /** The environment variable in which systemd names the directory. */
     public static final String VARIABLE = "STATE_DIRECTORY";
-    /** Largest file that is read. The files of this program have some thousand bytes. */
+    /** Maximum size of a file that is read. Typical state files are a few kilobytes. */
     private static final long MAX_BYTES = 4L << 20;
 
     static final String FRESH = ".new";
@@ -50,7 +50,11 @@ public final class StateDirectory {
     /** Null if several processes may write here. */
     private final @Nullable Lock lock;
 
-    /** @param directory created with the first file */
+    /**
+     * Creates an instance without accessing the disk.
+     *
+     * @param directory the directory, which is created when the first file is written
+     */
     public StateDirectory(Path directory) {
         this(directory, null);
     }
@@ -60,7 +64,10 @@ public final class StateDirectory {
         this.lock = lock;
     }
 
-    /** The same directory, but only one process at a time can write there and below it. Others can read. */
+    /**
+     * Returns an instance that locks the directory, so that only one process can write to it or its subdirectories.
+     * Other processes can still read.
+     */
     public StateDirectory forThisProcessAlone() {
         return new StateDirectory(directory, new Lock(directory.resolve(LOCK_FILE)));
     }
@@ -74,11 +81,12 @@ public final class StateDirectory {
     }
 
     /**
-     * The default directory: the one that systemd gives, else the system's if it can be written, else the user's.
+     * Returns the default state directory. This is the directory assigned by systemd, otherwise the system-wide
+     * directory if it is writable, and otherwise a per-user directory.
      *
-     * @param environment of the process; {@code STATE_DIRECTORY} comes from systemd and may contain several paths with
-     *     colons between
-     * @param systems directory of the system
+     * @param environment the process environment; systemd's {@code STATE_DIRECTORY} may contain several colon-separated
+     *     paths
+     * @param systems the system-wide directory
      */
     public static Path usual(Map<String, String> environment, Path systems) {
         String managed = environment.getOrDefault(VARIABLE, "");
@@ -96,7 +104,7 @@ public final class StateDirectory {
         return Path.of(environment.getOrDefault("HOME", "."), ".local", "state", "scrimplb");
     }
 
-    /** The default directory of this process. */
+    /** Returns the default state directory of this process. */
     public static Path usual() {
         return usual(System.getenv(), Path.of("/var/lib/scrimplb"));
     }
@@ -106,7 +114,7 @@ public final class StateDirectory {
         return parent != null && Files.isWritable(parent);
     }
 
-    /** The text of a file; empty if it does not exist. */
+    /** Returns the text of a file, or empty if the file does not exist. */
     public Optional<String> read(String name) throws IOException {
         Path file = directory.resolve(name);
         try {
@@ -119,7 +127,7 @@ public final class StateDirectory {
         }
     }
 
-    /** Names of all files with this ending, sorted. */
+    /** Returns the sorted names of all files with the given suffix. */
     public List<String> names(String ending) throws IOException {
         List<String> names = new ArrayList<>();
         try (Stream<Path> files = Files.list(directory)) {
@@ -138,7 +146,7 @@ public final class StateDirectory {
         make();
         Path file = directory.resolve(name);
         Path fresh = directory.resolve(name + FRESH);
-        // A file left by a crash may have other permissions.
+        // Delete any temporary file left by a crash. Reusing it would keep its permissions, which may be wrong.
         Files.deleteIfExists(fresh);
         boolean done = false;
         try (FileChannel out = FileChannel.open(fresh, CREATE, permissions(fresh, FILE))) {
@@ -157,7 +165,7 @@ public final class StateDirectory {
         syncNames();
     }
 
-    /** Without this, a power failure can bring back the old file. */
+    /** Flushes the directory's entries to disk, so that a power failure cannot undo the replacement of a file. */
     private void syncNames() {
         try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
             names.force(true);
@@ -167,9 +175,9 @@ public final class StateDirectory {
     }
 
     /**
-     * Renames a file that cannot be used, so that it is not overwritten. The new name is always a free one.
+     * Renames a file that cannot be read, so that the next write does not destroy its content.
      *
-     * @return its new path
+     * @return the new path
      */
     public Path setAside(String name) throws IOException {
         make();
@@ -214,7 +222,10 @@ public final class StateDirectory {
         }
     }
 
-    /** Fails if the directory belongs to another user. The files in it are protected all the same. */
+    /**
+     * Tries to restrict the directory's permissions. This fails if another user owns it, but the files are still
+     * protected by their own permissions.
+     */
     private static void restrict(Path directory) {
         try {
             Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString(DIRECTORY));
@@ -223,7 +234,7 @@ public final class StateDirectory {
         }
     }
 
-    /** Empty on file systems without POSIX permissions. */
+    /** Returns the file attributes for the given permissions, or none on a file system without POSIX permissions. */
     private static FileAttribute<?>[] permissions(Path of, String text) {
         return isPosix(of)
                 ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(text))}
@@ -235,22 +246,27 @@ public final class StateDirectory {
     }
 
     /**
-     * Lets only one process write below a directory, because two would remove each other's half-written files. Once locked,
-     * it stays so until {@link #release} or the end of the process. Thread-safe.
+     * A file lock that gives one process exclusive write access to a directory tree. Without it, two processes could
+     * delete each other's half-written files. The lock is held until {@link #release} or until the process exits.
+     * Thread-safe.
      */
     private static final class Lock {
         private final Path file;
         private @Nullable FileChannel held;
 
-        /** @param file created at the first {@link #hold}; always empty */
+        /**
+         * Creates a lock.
+         *
+         * @param file the empty lock file, which is created by the first {@link #hold}
+         */
         Lock(Path file) {
             this.file = file;
         }
 
         /**
-         * Takes the lock unless this process has it.
+         * Acquires the lock unless this process already holds it.
          *
-         * @throws IOException if another process has it, or the file cannot be created
+         * @throws IOException if another process holds the lock or the file cannot be created
          */
         synchronized void hold() throws IOException {
             if (held != null) {
@@ -274,7 +290,7 @@ public final class StateDirectory {
             } catch (OverlappingFileLockException e) {
                 return false;
             } catch (IOException e) {
-                // Some network file systems have no locks.
+                // Continue without the lock, because some network file systems do not support locking.
                 LOG.warn(
                         "{} cannot be locked; make sure that no other process uses this directory: {}",
                         file,

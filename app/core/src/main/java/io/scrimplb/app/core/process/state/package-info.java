@@ -1,6 +1,6 @@
 /**
- * Files that are kept over restarts: never half written, readable by their owner only, and written by one process at a
- * time.
+ * Files that persist across restarts. They are replaced atomically, readable only by their owner, and written by one
+ * process at a time.
  */
 @NullMarked
 package io.scrimplb.app.core.process.state;

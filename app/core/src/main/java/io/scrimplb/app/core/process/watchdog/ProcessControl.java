@@ -9,13 +9,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the process with a last line. Uses its own thread, because writing to stderr blocks if its reader has
- * stopped. The thread is started in advance, because a full heap allows no new one.
+ * Prints a final message and halts the process. The message is written by a separate thread, because writing to stderr
+ * blocks if the reader has stalled. That thread is started in advance, because no thread can be created once the heap
+ * is full.
  */
 final class ProcessControl implements Watchdog.Machine {
     private static final int FAILED = 1;
 
-    /** How long the last line may take before the process ends without it. */
+    /** How long to wait for the final message to be written before halting anyway. */
     private static final long LAST_LINE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -27,8 +28,8 @@ final class ProcessControl implements Watchdog.Machine {
     private volatile boolean lastLineTaken;
 
     ProcessControl() {
-        // Loads the classes that Runtime.halt needs; with a full heap that would fail. There is no other way to load
-        // them.
+        // Add and remove an empty shutdown hook, which makes the JVM load the classes that Runtime.halt needs. Loading
+        // them later would fail if the heap is full.
         Thread nothing = new Thread(() -> {});
         Runtime.getRuntime().addShutdownHook(nothing);
         Runtime.getRuntime().removeShutdownHook(nothing);
@@ -55,13 +56,16 @@ final class ProcessControl implements Watchdog.Machine {
         try {
             stderr.write(last);
         } catch (IOException e) {
-            // There is no reader.
+            // Nothing is reading stderr.
         } finally {
             lastLineTaken = true;
         }
     }
 
-    /** Bypasses the log and the shutdown hooks, which need memory or threads that may hang. */
+    /**
+     * Prints the line and halts. Logging and shutdown hooks are bypassed, because they need memory or threads that may
+     * be stuck.
+     */
     @Override
     public void end(byte[] line) {
         long begin = System.nanoTime();

@@ -5,14 +5,16 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks regularly whether a thread can still serve: whether it runs a new task, and whether it has the memory for a
- * request. Used by one thread.
+ * A periodic check that a thread still runs new tasks and can allocate enough memory for a request. Not thread-safe.
  */
 final class ThreadHeartbeat implements Runnable {
-    /** Default limit of a request head. */
+    /** Size of the test allocation, equal to the default limit for a request head. */
     static final int REQUEST_BYTES = 32 * 1024;
 
-    /** With this much free memory nothing is allocated, so that an idle process does not fill its heap. */
+    /**
+     * If less than this much heap is free, each check allocates a buffer to test whether memory has run out. Allocating
+     * on every check would fill an idle process's heap with garbage.
+     */
     private static final int PLENTY_BYTES = 32 * REQUEST_BYTES;
 
     private static final byte[] NOTHING = {};
@@ -20,16 +22,19 @@ final class ThreadHeartbeat implements Runnable {
     private enum State {
         ASKED,
         ANSWERED,
-        /** There was no memory for the task. */
+        /** The test allocation failed. */
         STARVED
     }
 
     private final String name;
     private final Executor thread;
     private volatile State state = State.ANSWERED;
-    /** The thread; null before its first answer. */
+    /** The monitored thread, or null until it first responds. */
     private volatile @Nullable Thread runner;
-    /** A field, so that the compiler cannot remove the allocation. */
+    /**
+     * Briefly holds the buffer that is allocated to test for free memory. Storing it in a volatile field stops the
+     * compiler from optimizing the allocation away.
+     */
     private volatile byte[] memory = NOTHING;
 
     private int missed;
@@ -40,9 +45,9 @@ final class ThreadHeartbeat implements Runnable {
     }
 
     /**
-     * Reads the last answer and asks again.
+     * Evaluates the previous heartbeat, and sends a new one if the thread responded.
      *
-     * @param counts whether a missing answer counts
+     * @param counts whether to count a missing response as a miss
      */
     void check(boolean counts) {
         State seen = state;
@@ -85,22 +90,22 @@ final class ThreadHeartbeat implements Runnable {
         return name;
     }
 
-    /** Checks without an answer since the last one. */
+    /** Returns the number of checks that the thread has missed since its last response. */
     int missed() {
         return missed;
     }
 
-    /** Whether the thread has run the last task. */
+    /** Returns whether the thread has responded to the latest heartbeat. */
     boolean answered() {
         return state == State.ANSWERED;
     }
 
-    /** Whether the thread had no memory for a request. */
+    /** Returns whether the thread failed to allocate the memory for a request. */
     boolean starved() {
         return state == State.STARVED;
     }
 
-    /** Stack of the thread; empty if it has never answered. */
+    /** Returns the thread's stack trace, which is empty if the thread has never responded. */
     StackTraceElement[] stack() {
         Thread known = runner;
         return known == null ? new StackTraceElement[0] : known.getStackTrace();

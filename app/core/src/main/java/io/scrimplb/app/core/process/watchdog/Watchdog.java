@@ -13,17 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends a process that no longer serves anybody, with one line on stderr and exit code 1, so that it is started again. That happens if
+ * Terminates a process that can no longer serve clients, so that it gets restarted. The process prints one line to
+ * stderr and exits with code 1 in two cases:
  *
  * <ul>
- *   <li>memory has run out. The memory budget prevents that, so it is a fault, after which no state can be trusted, or
- *   <li>a thread that the role needs did not run a new task in {@value #STUCK_CHECKS} checks in a row, one a second.
+ * <li>It runs out of memory. This indicates a bug, after which no state can be trusted.
+ * <li>An essential thread fails to run a new task for {@value #STUCK_CHECKS} consecutive checks, one second apart.
  * </ul>
  *
- * <p>Ending a healthy process is worse than ending a broken one late. So time is counted in checks and not by the
- * clock: while the whole process stands still (SIGSTOP, a sleeping laptop, a paused virtual machine) there are none. A
- * late check means that the machine is slow or stood still, and does not count. A thread that a debugger may hold, or
- * that waits for the reader of the log, does not end the process.
+ * <p>The watchdog counts checks instead of measuring elapsed time, and ignores checks that run late. A healthy process
+ * therefore survives being suspended, for example by SIGSTOP or a virtual machine pause.
+ *
+ * <p>A stuck thread is tolerated if it may be stopped in a debugger, or is blocked writing to the log.
  */
 public final class Watchdog implements AutoCloseable {
     static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -32,32 +33,38 @@ public final class Watchdog implements AutoCloseable {
     static final long LATE_NANOS = 2 * PERIOD_NANOS;
 
     /**
-     * Checks, about a second each. No task of these threads takes more than a few seconds, however much there is to
-     * route.
+     * Number of missed checks, about a second each, after which a thread counts as stuck. No legitimate task takes more
+     * than a few seconds, however many routes there are.
      */
     static final int STUCK_CHECKS = 120;
 
-    /** While all threads answer and memory is plentiful, only one of so many checks takes place. Each one wakes all threads. */
+    /**
+     * While all threads respond and memory is plentiful, the interval between checks is multiplied by this factor. Each
+     * check wakes every monitored thread, which is wasteful in a healthy process.
+     */
     private static final int CALM_CHECKS = 10;
 
     private static final String LOGGING = "org.slf4j.";
 
     private static final Logger log = LoggerFactory.getLogger(Watchdog.class);
 
-    /** The process, as the watchdog uses it. */
+    /** The watchdog's interface to the process. */
     interface Machine {
         long nanoTime();
 
         boolean debugged();
 
-        /** Ends the process with a last line. Does not return. Needs no memory. */
+        /** Prints a final line and halts the process. Does not return or allocate memory. */
         void end(byte[] line);
     }
 
     private final Machine machine;
     private final List<ThreadHeartbeat> threads = new ArrayList<>();
 
-    /** Created in advance, because there is no memory when it is needed. */
+    /**
+     * The final message for an out-of-memory exit. It is built in advance, because nothing can be allocated once memory
+     * has run out.
+     */
     private final byte[] outOfMemory = line("out of memory", "Raise limits.memory or -Xmx, and please report this");
 
     private long lastNanos;
@@ -74,7 +81,7 @@ public final class Watchdog implements AutoCloseable {
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Starts watching threads, by their readable names. */
+    /** Starts monitoring the given threads, which are keyed by human-readable name. */
     public static Watchdog start(Map<String, Executor> watched) {
         Watchdog created = new Watchdog(watched, new ProcessControl());
         Thread.setDefaultUncaughtExceptionHandler(created::died);
@@ -94,7 +101,7 @@ public final class Watchdog implements AutoCloseable {
         }
     }
 
-    /** Allocates nothing. */
+    /** Returns whether all threads have responded and memory is plentiful. Does not allocate. */
     private boolean isCalm() {
         for (int i = 0; i < threads.size(); i++) {
             if (!threads.get(i).answered()) {
@@ -145,7 +152,10 @@ public final class Watchdog implements AutoCloseable {
         }
     }
 
-    /** Whether a thread waits because nobody reads stderr, for example after Ctrl-S in a terminal. */
+    /**
+     * Returns whether a thread is blocked in the logger because stderr is not being read, for example after Ctrl-S in a
+     * terminal.
+     */
     private static boolean isLogging(StackTraceElement[] stack) {
         return Arrays.stream(stack).anyMatch(call -> call.getClassName().startsWith(LOGGING));
     }
@@ -160,7 +170,7 @@ public final class Watchdog implements AutoCloseable {
         }
     }
 
-    /** From now on the watchdog does not end the process. */
+    /** Disables the watchdog, so that it no longer terminates the process. */
     @Override
     public void close() {
         closed = true;

@@ -1,4 +1,4 @@
-/** Ends a process that no longer serves anybody. */
+/** Terminates a process that is stuck or out of memory, so that it can be restarted. */
 @NullMarked
 package io.scrimplb.app.core.process.watchdog;
 

@@ -42,11 +42,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What operators do with credentials at a load balancer: invite, revoke, and rotate the secret. It also answers machines that
- * enroll, and says whose saved routes and leases still count. Thread-safe.
+ * Implements a load balancer's credential operations: inviting, revoking, and rotating the secret. It also handles
+ * enrollment requests and decides which saved routes and leases are still valid. Thread-safe.
  */
 public final class AccessControl implements Feature, ApiTokens {
-    /** How long a backend with the secret that is connected during a rotation may fetch the new one. */
+    /**
+     * How long backends have to fetch the new secret after a rotation. A backend may do so only if it had the old
+     * secret and was connected during the rotation.
+     */
     static final Duration FETCH_TIME = Duration.ofMinutes(10);
 
     private static final String REVOKED =
@@ -63,10 +66,14 @@ public final class AccessControl implements Feature, ApiTokens {
         }
     }
 
-    /** The result of a change, and who has it on disk. */
+    /** The result of a change, together with its replication status. */
     public record Stored<T>(T result, Replication replication) {}
 
-    /** @param rotated whether it had the secret, which is a new one now */
+    /**
+     * The result of a revocation.
+     *
+     * @param rotated whether the secret was rotated because the revoked member held it
+     */
     public record Revoked(String what, boolean rotated) {}
 
     private final CredentialStore store;
@@ -76,7 +83,11 @@ public final class AccessControl implements Feature, ApiTokens {
     private final Roster roster;
     private final Supplier<Membership> cluster;
 
-    /** @param cluster not called before the start */
+    /**
+     * Creates the feature.
+     *
+     * @param cluster supplies the membership; not called before the feature starts
+     */
     public AccessControl(CredentialStore store, ClusterIdentity identity, Roster roster, Supplier<Membership> cluster) {
         this.store = store;
         this.table = store.table();
@@ -105,7 +116,8 @@ public final class AccessControl implements Feature, ApiTokens {
         cluster.get().trust().ifPresent(port -> {
             var enrollments = new EnrollmentService(
                     store, identity::secrets, identity.original().name());
-            // One that is revoked must not lead returning machines away from the cluster.
+            // Leave enrollment requests unanswered if this load balancer has been revoked. A machine must get its
+            // credential from a load balancer that still belongs to the cluster.
             port.acceptEnrollments((applicant, request) ->
                     isRevoked() ? new CompletableFuture<>() : enrollments.answer(applicant, request));
             store.acceptOnlyFrom(directory::isCurrent);
@@ -119,7 +131,12 @@ public final class AccessControl implements Feature, ApiTokens {
         });
     }
 
-    /** @param rules returns how long the sessions of a rule last, or nothing if the configuration no longer has the rule; must not block */
+    /**
+     * Creates the manager of console sessions.
+     *
+     * @param rules takes the id of the configuration entry that let a user log in, and returns the session lifetime, or
+     *     empty if that entry no longer exists; must not block
+     */
     public ConsoleSessions sessions(Function<String, Optional<Duration>> rules) {
         directory.useRules(rules);
         return new ConsoleSessions(store, this);
@@ -130,8 +147,10 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Whether a credential is still good for what was announced with it. What holders of the secret have announced outlives a change of
-     * the secret by hand. Does not block.
+     * Returns whether a member's credential still allows its announced applications to be served. Does not block.
+     *
+     * <p>For a member that joined with the cluster secret, the result stays true if an operator replaces that secret by
+     * hand instead of rotating it.
      */
     public boolean admits(MemberFacts facts) {
         CredentialRef credential = facts.credential();
@@ -140,17 +159,18 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Makes an invitation.
+     * Creates an invitation.
      *
-     * @param name for the machine; empty for its host name
-     * @param hosts addresses of load balancers, in place of those that they advertise
+     * @param name the name for the invited machine, or empty to use its host name
+     * @param hosts the load balancer addresses to include instead of the advertised addresses
      */
     public CompletableFuture<Stored<Invitation>> invite(
             String name, Role role, Claims claims, Duration ttl, List<Seed> hosts) {
         return store.update(() -> {
             TokenFlags.checkName(name);
             if (role == Role.BACKEND) {
-                // Fails now if the limits do not fit into a certificate.
+                // Create a throwaway token, which fails if the allowed domains, ports and addresses do not fit in a
+                // certificate. The operator then sees the error now, not when the machine tries to join.
                 var unused = JoinToken.create(secret(), role, claims, store.now());
             }
             Invitation invitation = Invitation.create(secret(), hosts.isEmpty() ? advertised() : hosts);
@@ -166,7 +186,10 @@ public final class AccessControl implements Feature, ApiTokens {
         });
     }
 
-    /** For a machine that the orchestrator starts: an invitation for a load balancer, else a join token. Empty in an open cluster. Blocks. */
+    /**
+     * Issues a credential for a machine started by the orchestrator: an invitation for a load balancer, or a join token
+     * for a backend. Returns empty in a cluster without a secret. This method blocks.
+     */
     public Optional<String> issue(String machine, Role role, Claims claims, Duration ttl) {
         return identity.secret().map(secret -> {
             if (role == Role.LOAD_BALANCER) {
@@ -181,7 +204,7 @@ public final class AccessControl implements Feature, ApiTokens {
         });
     }
 
-    /** This load balancer first. */
+    /** Returns the advertised addresses of all load balancers, starting with this one. */
     private List<Seed> advertised() {
         ClusterView view = cluster.get().view();
         return Stream.concat(Stream.of(view.self()), view.members().stream())
@@ -191,7 +214,10 @@ public final class AccessControl implements Feature, ApiTokens {
                 .toList();
     }
 
-    /** Puts a token on the list, so that operators see it, and it outlives a rotation. Empty if it is listed already. */
+    /**
+     * Adds a join token to the credential table. Operators can then list it, and it stays valid when the cluster secret
+     * is rotated. The result is empty if the token is already registered.
+     */
     public CompletableFuture<Optional<Replication>> register(JoinToken token, String name) {
         TokenFlags.checkName(name);
         Grant grant = token.grant();
@@ -204,7 +230,10 @@ public final class AccessControl implements Feature, ApiTokens {
                 grant.joinsUntil());
     }
 
-    /** The same for a token of the admin API. */
+    /**
+     * Adds an admin API token to the credential table. Operators can then list it, and it stays valid when the cluster
+     * secret is rotated. The result is empty if the token is already registered.
+     */
     public CompletableFuture<Optional<Replication>> register(ApiTokens.Signed signed) {
         ApiToken token = signed.token();
         if (token.isOfSession()) {
@@ -233,7 +262,7 @@ public final class AccessControl implements Feature, ApiTokens {
         return identity.apiTokenKeys();
     }
 
-    /** Lists a token at its first use. */
+    /** Returns the access level of a valid token, registering the token on its first use. */
     @Override
     public Optional<Access> access(Signed signed) {
         if (signed.token().isOfSession()) {
@@ -278,9 +307,9 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Revokes a machine, an invitation or a token. If it has the secret, that is rotated.
+     * Revokes a machine, invitation or token. If the revoked member holds the secret, the secret is rotated.
      *
-     * @param name its name, or the first {@value CredentialDirectory#SHORT_ID} or more digits of its id
+     * @param name the name, or an id prefix of at least {@value CredentialDirectory#SHORT_ID} digits
      */
     public CompletableFuture<Stored<Revoked>> revoke(String name) {
         return store.update(() -> {
@@ -318,23 +347,35 @@ public final class AccessControl implements Feature, ApiTokens {
         });
     }
 
-    /** A revoked load balancer must not count for a majority. It can be forgotten only once it has left the view. */
+    /**
+     * Removes a revoked load balancer from the list of known load balancers, so that it no longer counts when
+     * majorities are calculated. Removal is possible only after that load balancer has left the cluster, so it is
+     * retried once a second.
+     */
     private void forget(String loadBalancer, int seconds) {
         if (!roster.forget(loadBalancer) && seconds > 0) {
             store.worker().after(Duration.ofSeconds(1), () -> forget(loadBalancer, seconds - 1));
         }
     }
 
-    /** Changes to a new secret. The other members notice it and fetch it; {@link CredentialDirectory#members} tells who has. */
+    /**
+     * Rotates the cluster secret. Other members detect the change and fetch the new secret; {@link
+     * CredentialDirectory#members} shows their progress.
+     */
     public CompletableFuture<Replication> rotate() {
         return store.update(() -> rotateWithout(Set.of(), Set.of()));
     }
 
     /**
-     * Lists the backends that may fetch the new secret. One that has the old secret and is not connected now could be anybody. It does not
-     * wait for the other load balancers first, since a revoked one could use that time.
+     * Rotates the cluster secret, after recording which backends may fetch the new one.
      *
-     * @param hosts of what is revoked; no other process there gets the secret
+     * <p>Only backends that are connected right now with the old secret qualify. Anyone who connects with that secret
+     * later could be an attacker.
+     *
+     * <p>The rotation does not wait for the peers to store the list of backends. Any delay would give a revoked load
+     * balancer more time to use the old secret.
+     *
+     * @param hosts the hosts of the revoked members; no process on them receives the new secret
      */
     private CompletableFuture<Replication> rotateWithout(Set<String> revoked, Set<InetAddress> hosts)
             throws IOException {

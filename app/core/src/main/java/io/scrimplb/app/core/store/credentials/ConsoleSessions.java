@@ -19,29 +19,39 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Begins and ends sessions in the console. A session is a token of the admin API that counts only while it is in the list of credentials. A
- * ticket is a random text whose hash is in that list, and it begins one session. So both hold on all load balancers, and after a restart.
- * Thread-safe; nothing blocks. The futures fail with a {@link RefusedException} if the cluster has no secret, or the list no room.
+ * Starts and ends login sessions for the web console.
+ *
+ * <p>A session is an admin API token that is valid only while it is listed in the credential table. A ticket is a
+ * random string that can be exchanged once for a session; the table stores its hash. The table is replicated and saved,
+ * so both work on every load balancer and survive restarts.
+ *
+ * <p>Thread-safe and non-blocking. The futures fail with a {@link RefusedException} if the cluster has no secret or the
+ * table is full.
  */
 public final class ConsoleSessions {
-    /** How long a session lasts that began with a link or a password. */
+    /** Lifetime of a session started with a link or password. */
     public static final Duration SESSION_TIME = Duration.ofDays(7);
 
-    /** Enough to get a link to a phone, or to open an SSH tunnel. */
+    /** Lifetime of a ticket. It is long enough to send a link to a phone or open an SSH tunnel. */
     static final Duration TICKET_TIME = Duration.ofMinutes(10);
 
-    /** Tickets and sessions of the users of one role, ended ones included. Links have as many. So no viewer locks out an operator, and nobody the owner. */
+    /**
+     * Maximum number of login tickets and sessions per user group, including ended sessions.
+     *
+     * <p>The groups are viewers, operators, and users of a link printed by {@code scrimp console}. Each has its own
+     * quota, so that one group cannot lock out the others.
+     */
     static final int MAX_LINES = 600;
 
-    /** The same for one user. */
+    /** Maximum number of tickets and sessions per user. */
     static final int MAX_LINES_OF_USER = 100;
 
     private static final int RANDOM_BYTES = 16;
 
     /**
-     * Somebody who may have a session.
+     * A user who is allowed to start a session.
      *
-     * @param rule stands for the entry of the file that allows it; empty for the link of {@code scrimp console}
+     * @param rule identifies the configuration entry that grants access; empty for a link from {@code scrimp console}
      */
     public record User(String name, boolean isOperator, String rule) {}
 
@@ -58,12 +68,15 @@ public final class ConsoleSessions {
         this.access = access;
     }
 
-    /** False in a cluster without a secret, where anybody could join and write to the list. */
+    /**
+     * Returns whether sessions are available. They are not in a cluster without a secret, where anyone could join and
+     * modify the credential table.
+     */
     public boolean arePossible() {
         return !access.keys().isEmpty();
     }
 
-    /** Makes a ticket. It is done when the other load balancers know it. */
+    /** Creates a ticket. The future completes once the ticket is replicated to the other load balancers. */
     public CompletableFuture<Issued> ticket(User user) {
         return store.update(() -> {
             var ticket = new Issued(random(), store.now().plus(TICKET_TIME).truncatedTo(ChronoUnit.SECONDS));
@@ -72,11 +85,11 @@ public final class ConsoleSessions {
         });
     }
 
-    /** Begins the session of a ticket. Empty if that is unknown, used or expired. */
+    /** Exchanges a ticket for a session. The result is empty if the ticket is unknown, used or expired. */
     public CompletableFuture<Optional<Issued>> redeem(String ticket) {
         String id = id(ticket);
         CompletableFuture<Optional<Issued>> none = CompletableFuture.completedFuture(Optional.empty());
-        // Strangers get no further than this.
+        // Reject invalid tickets here, before they can cause work on the store's worker.
         return liveTicket(id).isEmpty()
                 ? none
                 : store.update(() -> liveTicket(id)
@@ -90,20 +103,23 @@ public final class ConsoleSessions {
                 .filter(line -> line.kind() == Kind.TICKET && access.directory().isLive(line));
     }
 
-    /** Begins a session. Empty if the user's rule is gone. */
+    /** Starts a session. The result is empty if the configuration entry that gave the user access no longer exists. */
     public CompletableFuture<Optional<Issued>> begin(User user) {
         return store.update(() -> start(user, ""));
     }
 
     private CompletableFuture<Optional<Issued>> start(User user, String ticket) {
-        // Fails with the reason if there is no key.
+        // Called only for its check: it throws an explanatory error if this load balancer has no secret to sign the
+        // token with.
         var unused = access.secret();
         Duration time = access.directory().sessionTime(user.rule()).orElse(Duration.ZERO);
         Instant end = store.now().plus(time).truncatedTo(ChronoUnit.SECONDS);
         String token =
                 access.keys().get(0).sign(new ApiToken(user.name(), role(user), Claims.UNLIMITED, end, random()));
         String id = access.verify(token).orElseThrow().credential().id();
-        // Another load balancer that has taken the same ticket sends its session before it acknowledges this one.
+        // Check again after replication that the session is valid. If the same ticket was used on a peer at the same
+        // time, only the earlier session counts. A peer sends its own session before acknowledging ours, so the table
+        // is complete by then.
         return write(id, Kind.SESSION, user, ticket, end)
                 .thenCompose(stored -> store.worker()
                         .submit(() -> table.find(id)

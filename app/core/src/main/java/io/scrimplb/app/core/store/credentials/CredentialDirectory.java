@@ -25,9 +25,12 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Who may get into the cluster now: the list of credentials, joined with what the members have proved. Thread-safe; nothing blocks. */
+/**
+ * Determines who currently has access to the cluster, by combining the credential table with the credentials that
+ * connected members have presented. Thread-safe and non-blocking.
+ */
 public final class CredentialDirectory {
-    /** Digits of an id that commands show and take. */
+    /** Number of digits in the abbreviated ids that commands display and accept. */
     public static final int SHORT_ID = 8;
 
     private final CredentialStore store;
@@ -35,7 +38,10 @@ public final class CredentialDirectory {
     private final ClusterIdentity identity;
     private final Supplier<Membership> cluster;
 
-    /** How long the sessions of a rule last; empty if there is no such rule. */
+    /**
+     * Looks up the session lifetime for a configuration entry that grants console access. The result is empty if the
+     * entry does not exist.
+     */
     private volatile Function<String, Optional<Duration>> rules = rule -> Optional.empty();
 
     CredentialDirectory(CredentialStore store, ClusterIdentity identity, Supplier<Membership> cluster) {
@@ -45,7 +51,10 @@ public final class CredentialDirectory {
         this.cluster = cluster;
     }
 
-    /** Whether a token is not revoked, and its secret is accepted or was rotated while the token was listed. */
+    /**
+     * Returns whether a credential is valid. It must not be revoked, and must either be signed with an accepted secret
+     * or have been registered before its secret was rotated.
+     */
     boolean isValid(CredentialRef credential) {
         return !table.isRevoked(credential.id())
                 && (isOf(identity.accepted(), credential.authority())
@@ -56,12 +65,15 @@ public final class CredentialDirectory {
         rules = present;
     }
 
-    /** How long the sessions of a rule last; empty if the configuration does not have it. */
+    /**
+     * Returns the lifetime of a console session granted by the given configuration entry, or empty if the entry no
+     * longer exists. An empty {@code rule} stands for a link from {@code scrimp console}.
+     */
     Optional<Duration> sessionTime(String rule) {
         return rule.isEmpty() ? Optional.of(ConsoleSessions.SESSION_TIME) : rules.apply(rule);
     }
 
-    /** Whether a line is a ticket that can be used, or a session that goes on. */
+    /** Returns whether an entry is a redeemable ticket or an active session. */
     boolean isLive(IssuedCredential one) {
         return (one.kind() == Kind.SESSION
                         || (one.kind() == Kind.TICKET
@@ -79,7 +91,10 @@ public final class CredentialDirectory {
         return table.all().stream().filter(one -> isValid(new CredentialRef(one.credential(), one.authority())));
     }
 
-    /** The invitations and tickets that can still be used, the sessions, and the tokens that are valid or with which machines have enrolled. The oldest first. */
+    /**
+     * Returns the invitations, tickets, sessions and tokens that can still be used, oldest first. An expired join token
+     * is also included if machines were enrolled with it.
+     */
     public List<IssuedCredential> tokens() {
         Instant now = store.now();
         return valid().filter(one -> switch (one.kind()) {
@@ -94,7 +109,10 @@ public final class CredentialDirectory {
                 .toList();
     }
 
-    /** The credentials with which a tenant can offer applications now: tokens, unused invitations, and machines that may return. */
+    /**
+     * Returns the credentials with which tenants can currently offer applications: tokens, unused invitations and
+     * enrolled machines.
+     */
     List<IssuedCredential> ofTenants() {
         Instant now = store.now();
         return valid().filter(one -> !one.claims().isOperator() && !one.isExpired(now))
@@ -103,7 +121,7 @@ public final class CredentialDirectory {
                 .toList();
     }
 
-    /** The members of the cluster, and the machines that may return. */
+    /** Returns the current cluster members and the absent machines that are allowed to rejoin. */
     public List<MemberListing> members() {
         Membership joined = cluster.get();
         ClusterView view = joined.view();
@@ -114,7 +132,7 @@ public final class CredentialDirectory {
                             ? Optional.of(new TrustPort.Proof(
                                     new CredentialRef(identity.machineId(), presentAuthority()), Claims.UNLIMITED))
                             : port.proofOf(member));
-            // One that was just revoked stays in the view for a moment, without a connection.
+            // Skip a member that was just revoked. It stays in the view briefly after being disconnected.
             if (proof.isPresent()
                     ? !table.isRevoked(proof.get().credential().id())
                     : joined.trust().isEmpty()) {
@@ -146,7 +164,8 @@ public final class CredentialDirectory {
     private MemberListing listing(Member member, Optional<TrustPort.Proof> proof) {
         CredentialRef credential = proof.map(TrustPort.Proof::credential).orElse(CredentialRef.NONE);
         Claims claims = proof.map(TrustPort.Proof::claims).orElse(Claims.UNLIMITED);
-        // A machine cannot choose another name than the one under which it has enrolled.
+        // Show the name recorded at enrollment instead of the name that the machine reports now, which it could change
+        // at will.
         String name = table.find(credential.id())
                 .filter(one -> one.kind() == Kind.MACHINE && !one.parent().isEmpty())
                 .map(IssuedCredential::name)
@@ -175,8 +194,11 @@ public final class CredentialDirectory {
     }
 
     /**
-     * The one credential that a name or the beginning of an id stands for. Ids come first, and the names that holders of a token have
-     * chosen last, so that nobody can block their own revocation.
+     * Resolves the name or id prefix in a revoke command to a single credential id.
+     *
+     * <p>Ids are matched first, then names assigned by an operator, and last the names that members chose for
+     * themselves. This order stops a hostile member from blocking a revocation by adopting a name that makes the
+     * command ambiguous.
      */
     String idOf(String name, List<MemberListing> members) {
         Map<String, String> byId = new TreeMap<>();
@@ -221,7 +243,7 @@ public final class CredentialDirectory {
         return id;
     }
 
-    /** Whether a member has proved a credential that counts now, and not only one of a retired secret. */
+    /** Returns whether a member has authenticated with an unrevoked credential under a currently accepted secret. */
     boolean isCurrent(Member member) {
         return cluster.get()
                 .trust()
@@ -232,7 +254,10 @@ public final class CredentialDirectory {
                 .orElse(true);
     }
 
-    /** Whether what a holder of the secret has announced still counts: unless it is revoked, or was left out of a rotation. */
+    /**
+     * Returns whether the announcements of a member that joined with the cluster secret are still valid. They become
+     * invalid if the member is revoked, or if the secret is rotated and the member is not given the new one.
+     */
     boolean admitsHolder(CredentialRef credential) {
         boolean rotated =
                 !isOf(identity.accepted(), credential.authority()) && isOf(identity.secrets(), credential.authority());
@@ -240,7 +265,10 @@ public final class CredentialDirectory {
                 && (!rotated || table.lists(credential.id()) || isConnected(credential.id()));
     }
 
-    /** A process may stay connected for longer than its line is kept. */
+    /**
+     * Returns whether a connected member is using the given credential with a currently accepted secret. A member can
+     * stay connected after its entry in the credential table has expired, so checking the table is not enough.
+     */
     private boolean isConnected(String credential) {
         Membership joined = cluster.get();
         return joined.view().members().stream()

@@ -18,15 +18,18 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Lists machines that cannot join, invited ones that stay away, and tokens that end soon. Thread-safe. */
+/** Reports machines that cannot join, invited machines that remain absent, and tokens that expire soon. Thread-safe. */
 public final class CredentialProblems implements Feature {
-    /** Longer than a restart of the machine takes. If its applications are missed, that is listed much sooner. */
+    /**
+     * How long a machine must be absent before it is reported. This exceeds the time for a reboot. Missing applications
+     * are reported much sooner.
+     */
     static final Duration AWAY_AFTER = Duration.ofMinutes(2);
 
-    /** The list of credentials changes seldom, so it is read only at every so many checks. */
+    /** The credential table rarely changes, so it is read only once per this many checks. */
     private static final int CHECKS_PER_READING = 5;
 
-    /** A token with a short life is near its end for the last fifth of it. */
+    /** A short-lived token is reported only during the last fifth of its lifetime. */
     private static final int NEAR_PART = 5;
 
     private final CredentialDirectory directory;
@@ -36,7 +39,11 @@ public final class CredentialProblems implements Feature {
     private final Problems ending = new Problems();
     private int checks;
 
-    /** @param trust empty before the start, and in a cluster without a secret */
+    /**
+     * Creates the feature.
+     *
+     * @param trust supplies the trust port; empty before startup and in a cluster without a secret
+     */
     public CredentialProblems(CredentialDirectory directory, Supplier<Optional<TrustPort>> trust, Clock clock) {
         this.directory = directory;
         this.trust = trust;
@@ -60,12 +67,15 @@ public final class CredentialProblems implements Feature {
         context.addProblems(ending);
     }
 
-    /** The names of the invited machines that are away, and not revoked. */
+    /** Returns the names of the invited machines that are absent but not revoked. */
     public Set<String> absent() {
         return away.get().stream().map(one -> one.subject().name()).collect(Collectors.toSet());
     }
 
-    /** Its subject is the credential, which it has proved. Its name is only what it says. */
+    /**
+     * Creates the problem for a machine that was refused because its credential is revoked or expired. The problem is
+     * identified by the credential's id, because the machine can claim any name.
+     */
     private static Problem lockedOut(TrustPort.LockedOut machine) {
         String id = shortId(machine.credential().id());
         String host = Enrollment.printable(machine.name());
@@ -79,7 +89,10 @@ public final class CredentialProblems implements Feature {
         return credential.substring(0, CredentialDirectory.SHORT_ID);
     }
 
-    /** Machines with a join token come and go. */
+    /**
+     * Returns a problem for each backend that joined by invitation and is not connected now. Backends that used a join
+     * token are ignored, because they are expected to come and go.
+     */
     static List<Problem> away(List<MemberListing> members, Instant now) {
         return members.stream()
                 .filter(one -> one.present().isEmpty()
@@ -95,7 +108,13 @@ public final class CredentialProblems implements Feature {
                 : CoreProblem.PACKAGED_BACKEND_GONE.about(name);
     }
 
-    /** Machines that have joined outlast their join token, so only tokens of the admin API count. One for a few days is meant to end. */
+    /**
+     * Returns a problem for each API token that expires soon.
+     *
+     * <p>Tokens issued for only a few days are skipped, because they are meant to be temporary.
+     *
+     * <p>Join tokens are not reported, because machines that have already joined keep working after the token expires.
+     */
     static List<Problem> ending(List<IssuedCredential> tokens, Instant now) {
         List<Problem> found = new ArrayList<>();
         for (IssuedCredential token : tokens) {

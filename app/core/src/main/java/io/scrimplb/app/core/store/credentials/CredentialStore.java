@@ -20,9 +20,15 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** Keeps the {@link CredentialTable} on disk, and the same on all load balancers. Thread-safe; only {@link #open} and {@link #close} block. */
+/**
+ * Persists the {@link CredentialTable} and replicates it to all load balancers. Thread-safe; only {@link #open} and
+ * {@link #close} block.
+ */
 public final class CredentialStore implements Feature {
-    /** A machine that enrolls waits for this, and has five seconds in all. */
+    /**
+     * How long to wait for the other load balancers to store a change. This wait delays the response to a joining
+     * machine, which gives up after five seconds. The value must stay well below that.
+     */
     private static final Duration STORE_WAIT = Duration.ofSeconds(2);
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
@@ -43,26 +49,27 @@ public final class CredentialStore implements Feature {
     @Override
     public void open(FeatureContext context) {
         table.load();
-        // Clients have to wait, because the saved routes may belong to a machine that has since been revoked.
+        // Do not serve clients until the peers' revocations have arrived. The routes restored from disk may lead to a
+        // machine that was revoked while this load balancer was down.
         replicated.open(context, "waiting for the other load balancers to send their revocations");
     }
 
-    /** Ignores the changes of other load balancers while a check refuses them. */
+    /** Sets the check that a peer must pass for its changes to be accepted. */
     void acceptOnlyFrom(Predicate<Member> check) {
         replicated.acceptOnlyFrom(check);
     }
 
-    /** Makes a change here, and sends it to the others. On the {@link #worker}. */
+    /** Applies a change locally and replicates it. Must be called on the {@link #worker}. */
     CompletableFuture<Replication> write(Change change) {
         return replicated.put(change.entries(), STORE_WAIT);
     }
 
-    /** Runs a task that reads the table and may {@link #write}, without another change between. */
+    /** Runs a task on the worker, so that it can read the table and {@link #write} atomically. */
     <T> CompletableFuture<T> update(Callable<CompletableFuture<T>> task) {
         return worker.submit(task).thenCompose(result -> result);
     }
 
-    /** Takes revocations that did not come as a message. Blocks until they are in force here. */
+    /** Applies revocations that were received outside replication. Blocks until they are in effect locally. */
     public void learn(Set<String> revoked) {
         if (!revoked.isEmpty()) {
             var unused = worker.submit(() ->
@@ -71,7 +78,11 @@ public final class CredentialStore implements Feature {
         }
     }
 
-    /** @param listener runs after each new revocation; must not block */
+    /**
+     * Adds a revocation listener.
+     *
+     * @param listener called after each new revocation; must not block
+     */
     public void onRevocation(Runnable listener) {
         table.storage().onChange(changed -> {
             if (!changed.stream().allMatch(CredentialTable.Entry::isIssued)) {
@@ -80,7 +91,11 @@ public final class CredentialStore implements Feature {
         });
     }
 
-    /** @param listener runs on the {@link #worker} after each change of the table */
+    /**
+     * Adds a change listener.
+     *
+     * @param listener called on the {@link #worker} after each change to the table
+     */
     void onChange(Runnable listener) {
         table.storage().onChange(changed -> listener.run());
     }

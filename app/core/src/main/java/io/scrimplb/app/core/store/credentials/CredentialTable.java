@@ -25,20 +25,32 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The credentials that a load balancer knows, and the ids that are revoked. Both only grow, except for what has long expired, so merging
- * gives the same on all load balancers in any order, and a revocation is never undone. One thread changes it; any thread may read.
+ * The credentials and revoked ids known to a load balancer. Both sets only grow, apart from the removal of long-expired
+ * entries. Merging in any order therefore gives the same result on all load balancers, and a revocation is never
+ * undone. One thread writes the table; any thread may read it.
  */
 final class CredentialTable {
-    /** Lines beyond which this load balancer issues nothing. It takes twice as many from others. */
+    /**
+     * Number of entries at which this load balancer stops issuing credentials. It accepts up to twice as many from
+     * peers.
+     */
     static final int MAX_ENTRIES = 2_000;
 
-    /** An expired line stays for so long, so that a refusal can name its cause. */
+    /**
+     * How long an entry is kept after it expires. During this time, anyone who presents the credential is told that it
+     * has expired, not that it is unknown.
+     */
     static final Duration KEEP_EXPIRED = Duration.ofDays(7);
 
-    /** The same for tickets and sessions. Longer than a ticket lasts, so that no session is forgotten before its ticket has expired. */
+    /**
+     * How long login tickets and sessions are kept after they expire.
+     *
+     * <p>This must exceed a ticket's lifetime. A ticket counts as used only while the session it started is in the
+     * table, so removing the session sooner would let the ticket be used again.
+     */
     static final Duration KEEP_SESSIONS = Duration.ofHours(1);
 
-    /** A part of a table, or all of it: a message, and the content of the file. */
+    /** Part or all of a table, used both as a message and as the file format. */
     record Change(
             @JsonProperty(required = true) List<IssuedCredential> issued,
             @JsonProperty(required = true) Set<String> revoked) {
@@ -81,13 +93,20 @@ final class CredentialTable {
         }
     }
 
-    /** @param issued null if the entry revokes the ID */
+    /**
+     * A table entry, which either records an issued credential or revokes an ID.
+     *
+     * @param issued the credential, or null if the entry is a revocation
+     */
     record Entry(String id, @Nullable IssuedCredential issued) {
         boolean isIssued() {
             return issued != null;
         }
 
-        /** Revocations sort first, so a load balancer that catches up never has a credential without its revocation. */
+        /**
+         * Returns the key of this entry. Peers fetch entries in key order, and revocations sort first. A load balancer
+         * that is catching up therefore never receives a revoked credential before its revocation.
+         */
         private String key() {
             return issued == null ? REVOCATION_PREFIX + id : id;
         }
@@ -151,7 +170,11 @@ final class CredentialTable {
                 .collect(Collectors.toSet());
     }
 
-    /** Load balancers that could not reach each other may have accepted one invitation or ticket twice. The first use stays. */
+    /**
+     * Enforces that each invitation or login ticket is used only once, by revoking the machines and ending the sessions
+     * that came from any later use. Repeated use is possible during a network partition, when each side can accept the
+     * same invitation or ticket.
+     */
     private void revokeSecondUses() {
         Set<String> used = new HashSet<>();
         List<Entry> corrections = new ArrayList<>();
@@ -173,24 +196,29 @@ final class CredentialTable {
         return storage.get(id).map(Entry::issued);
     }
 
-    /** The oldest first. */
+    /** Returns all entries, oldest first. */
     List<IssuedCredential> all() {
         return issuedIn(storage.values())
                 .sorted(Comparator.comparing(IssuedCredential::created).thenComparing(IssuedCredential::id))
                 .toList();
     }
 
-    /** The machines that have enrolled with an invitation or a token, or the sessions of a ticket. */
+    /**
+     * Returns the machines that enrolled with the given invitation or token, or the sessions started with the given
+     * ticket.
+     */
     List<IssuedCredential> machinesOf(String id) {
         return issuedIn(storage.values()).filter(one -> one.parent().equals(id)).toList();
     }
 
-    /** Whether certificates or tokens with this id were issued by a load balancer, or seen before a rotation. */
+    /**
+     * Returns whether the credential is registered, meaning that a load balancer issued it or saw it before a rotation.
+     */
     boolean lists(String credential) {
         return find(credential).isPresent() || !machinesOf(credential).isEmpty();
     }
 
-    /** Tickets and sessions have limits of their own. */
+    /** Returns whether the table is full. Tickets and sessions are not counted, because they have their own limits. */
     boolean isFull() {
         return issuedIn(storage.values()).filter(one -> !one.isOfConsole()).count() >= MAX_ENTRIES;
     }

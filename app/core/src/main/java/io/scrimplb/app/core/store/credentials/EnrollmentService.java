@@ -22,17 +22,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides what a machine gets that asks for a credential. All that counts is the key that it has proved, and the line of that key in the
- * list: whoever has a retired secret can forge any certificate, but no key. Runs on the worker of the store.
+ * Handles machines' requests for credentials. Runs on the store's worker.
+ *
+ * <p>A machine proves that it owns a key, and the request is judged by that key's entry in the credential table. A
+ * certificate alone is not trusted, because anyone who knows a retired cluster secret can forge one.
  */
 final class EnrollmentService {
-    /** Machines that one join token may enroll. Further ones run on the token alone. */
+    /** Maximum number of machines enrolled per join token. Additional machines keep using the token itself. */
     static final int MAX_MACHINES_OF_TOKEN = 250;
 
-    /** The same for all join tokens, so that room for invitations remains. */
+    /** Maximum number of machines enrolled across all join tokens, which leaves room for invitations. */
     static final int MAX_TOKEN_MACHINES = CredentialTable.MAX_ENTRIES / 2;
 
-    /** A machine of a join token that has not renewed its credential for so long leaves the list. Automatic scaling discards many. */
+    /**
+     * How long the credential of a machine that joined with a join token lasts without renewal. Autoscaling creates and
+     * discards many such machines, and their entries would otherwise fill the credential table.
+     */
     static final Duration TOKEN_MACHINE_LIFE = Duration.ofDays(45);
 
     private static final Logger log = LoggerFactory.getLogger(EnrollmentService.class);
@@ -42,7 +47,11 @@ final class EnrollmentService {
     private final Supplier<List<ClusterSecret>> secrets;
     private final String cluster;
 
-    /** @param secrets as {@link ClusterIdentity#secrets} */
+    /**
+     * Creates the service.
+     *
+     * @param secrets supplies the secrets, like {@link ClusterIdentity#secrets}
+     */
     EnrollmentService(CredentialStore store, Supplier<List<ClusterSecret>> secrets, String cluster) {
         this.store = store;
         this.table = store.table();
@@ -50,7 +59,7 @@ final class EnrollmentService {
         this.cluster = cluster;
     }
 
-    /** Callable on any thread. */
+    /** Handles an enrollment request and returns the encoded response. May be called on any thread. */
     CompletableFuture<byte[]> answer(Applicant applicant, byte[] request) {
         return store.update(() -> {
             try {
@@ -100,7 +109,10 @@ final class EnrollmentService {
                         : answer);
     }
 
-    /** The line for a valid token that was made without a running load balancer, or for a machine after the list was lost. */
+    /**
+     * Creates the missing table entry for a valid credential. An entry can be missing if the credential was created
+     * while no load balancer was running, or if the table was lost.
+     */
     private IssuedCredential unlisted(String id, Applicant.Token token, Enrollment request) {
         boolean ofToken = !token.credential().id().equals(id);
         Kind kind = token.expires().isPresent() ? Kind.JOIN_TOKEN : ofToken ? Kind.TOKEN_MACHINE : Kind.MACHINE;
@@ -123,7 +135,8 @@ final class EnrollmentService {
         String id = MachineKey.idOf(request.publicKey());
         IssuedCredential known = table.find(id).orElse(null);
         if (known != null && known.parent().equals(parent.id()) && !table.isRevoked(id)) {
-            // The first answer was lost.
+            // Return the existing entry. The machine has already enrolled, and is retrying because the response was
+            // lost.
             return known;
         }
         boolean once = parent.kind() == Kind.INVITATION;
@@ -148,7 +161,7 @@ final class EnrollmentService {
                 once ? Optional.empty() : Optional.of(store.now().plus(TOKEN_MACHINE_LIFE)));
     }
 
-    /** At most once a day, so that a machine cannot keep the load balancers writing. */
+    /** Extends a machine's expiry, but at most once a day, so that a machine cannot cause constant writes. */
     private IssuedCredential renew(IssuedCredential machine) {
         Instant end = store.now().plus(TOKEN_MACHINE_LIFE);
         return machine.isExpired(end.minus(Duration.ofDays(1))) ? machine.until(end) : machine;

@@ -13,15 +13,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One line in the list of credentials.
+ * An entry in the credential table.
  *
- * @param id of its key, or of the text of a token for the admin API
- * @param name for people; may be empty, and need not be unique
- * @param role {@value #BACKEND}, {@value #LOAD_BALANCER}, or that of a token for the admin API
- * @param authority fingerprint of the secret under which it was issued
- * @param parent id of the invitation or token with which a machine has enrolled, or of the ticket of a session; else empty
- * @param expires empty if it does not
- * @param rule of a ticket or session, as in {@link ConsoleSessions.User}; else empty
+ * @param id the id of the credential's key, or of the text of an API token
+ * @param name a display name, which may be empty and need not be unique
+ * @param role {@value #BACKEND}, {@value #LOAD_BALANCER}, or the role of an API token
+ * @param authority the fingerprint of the secret under which the credential was issued
+ * @param parent the id of the invitation or token with which a machine enrolled, or of the ticket that started a
+ *     session; otherwise empty
+ * @param expires the expiry time, if any
+ * @param rule the rule of a ticket or session (see {@link ConsoleSessions.User}); otherwise empty
  */
 public record IssuedCredential(
         String id,
@@ -37,7 +38,10 @@ public record IssuedCredential(
     public static final String BACKEND = "backend";
     public static final String LOAD_BALANCER = "lb";
 
-    /** Of two lines with the same id, the greater one counts: a renewal, else the end of a session, else the first that was made. */
+    /**
+     * Decides between two entries with the same id; the greater wins. It prefers a later expiry, then an ended session,
+     * then the earlier creation time.
+     */
     static final Comparator<IssuedCredential> PRECEDENCE = Comparator.comparing(
                     (IssuedCredential one) -> one.expires().orElse(Instant.MAX))
             .thenComparing(one -> one.kind() == Kind.ENDED_SESSION)
@@ -54,13 +58,19 @@ public record IssuedCredential(
         MACHINE,
         /** A backend that has enrolled with a join token. It is revoked with that token, and expires unless it renews. */
         TOKEN_MACHINE,
-        /** The process of a backend with the secret, which may fetch the new one for a short time after a rotation. */
+        /**
+         * A backend process that holds the cluster secret. After a rotation, it has a short time to fetch the new
+         * secret.
+         */
         PROCESS,
-        /** Begins one session in the console. */
+        /** A single-use ticket that starts a console session. */
         TICKET,
-        /** Its token counts only while this line is there. */
+        /** A console session, whose token is valid only while this entry exists. */
         SESSION,
-        /** Unlike a revocation, which stays for ever, it is forgotten when it has expired. */
+        /**
+         * A session that has been ended. Unlike a revocation, which is permanent, the entry is removed after it
+         * expires.
+         */
         ENDED_SESSION
     }
 
@@ -73,7 +83,7 @@ public record IssuedCredential(
         expires = expires.map(end -> end.truncatedTo(ChronoUnit.SECONDS));
     }
 
-    /** One that depends on no rule. */
+    /** Creates a credential without a {@code rule}. Only console tickets and sessions need a rule. */
     public IssuedCredential(
             String id,
             Kind kind,
@@ -87,7 +97,7 @@ public record IssuedCredential(
         this(id, kind, name, role, claims, authority, parent, created, expires, "");
     }
 
-    /** Whether it is a ticket or a session. */
+    /** Returns whether this entry is a console ticket or session. */
     boolean isOfConsole() {
         return kind == Kind.TICKET || kind == Kind.SESSION || kind == Kind.ENDED_SESSION;
     }
@@ -101,20 +111,29 @@ public record IssuedCredential(
         return role == Role.BACKEND ? BACKEND : LOAD_BALANCER;
     }
 
-    /** The id that its certificate carries, and by which it is revoked. */
+    /** Returns the id that appears in the certificate and is used for revocation. */
     public String credential() {
         return kind == Kind.TOKEN_MACHINE ? parent : id;
     }
 
-    /** Whether the holder of its key gets a credential without enrolling. Lists have to show all of these. */
+    /**
+     * Returns true if this entry belongs to a machine or process that has joined the cluster, and false for an
+     * invitation or token.
+     *
+     * <p>Such a machine can get a new credential with just its key. Member lists must therefore show it, so that
+     * operators know who has access.
+     */
     public boolean isMachine() {
         return kind == Kind.MACHINE || kind == Kind.TOKEN_MACHINE || kind == Kind.PROCESS;
     }
 
     /**
-     * Whether it belongs to the cluster as that is now. A process fetches only the secret that follows its own.
+     * Returns whether this credential was issued under one of the cluster's secrets.
      *
-     * @param secrets of the cluster, the present one last
+     * <p>A {@code PROCESS} credential must also be unexpired, and must have been issued under the previous secret. Its
+     * only purpose is to fetch the new secret just after a rotation.
+     *
+     * @param secrets the cluster's secrets, with the current secret last
      */
     boolean counts(List<ClusterSecret> secrets, Instant now) {
         int own = secrets.stream().map(ClusterSecret::fingerprint).toList().indexOf(authority);

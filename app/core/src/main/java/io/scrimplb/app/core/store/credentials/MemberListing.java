@@ -5,12 +5,13 @@ import io.scrimplb.membership.Member;
 import java.util.Optional;
 
 /**
- * A machine or process as {@code scrimp members} shows it.
+ * A machine or process as shown by {@code scrimp members}.
  *
- * @param credential the id by which it is revoked; empty if that is not known, as in an open cluster
- * @param joinedBy {@code invitation}, {@code token}, {@code secret}, {@code its lb} for a backend beside a load balancer, or empty if that is not known
- * @param present the member in the cluster; empty if it is away
- * @param hasPresentSecret whether it has shown a certificate of the present secret
+ * @param credential the id with which it can be revoked; empty if unknown, as in a cluster without a secret
+ * @param joinedBy {@code invitation}, {@code token}, {@code secret}, {@code its lb} for a backend on a load balancer's
+ *     machine, or empty if unknown
+ * @param present the cluster member, or empty if the machine is away
+ * @param hasPresentSecret whether it has presented a certificate issued under the current secret
  */
 public record MemberListing(
         String name,
@@ -21,7 +22,7 @@ public record MemberListing(
         Optional<Member> present,
         boolean hasPresentSecret) {
 
-    /** By its name, or by the one with a suffix that the status and the log show. */
+    /** Returns whether the text is this member's name, with or without the id suffix shown in the status and log. */
     boolean isCalled(String text) {
         return name.equals(text)
                 || present.filter(member ->
@@ -29,7 +30,7 @@ public record MemberListing(
                         .isPresent();
     }
 
-    /** Whether only a rotation keeps it out. */
+    /** Returns whether this member holds the secret, in which case only a rotation can lock it out. */
     boolean holdsSecret() {
         return claims.unlimited();
     }

@@ -25,14 +25,21 @@ public final class TenantDomains {
     private Set<String> domains = Set.of();
     private Worker.Scheduled recheck = Worker.Scheduled.NONE;
 
-    /** @param listener gets the domains after each change; must not block */
+    /**
+     * Creates the tracker.
+     *
+     * @param listener called with the domains after each change; must not block
+     */
     public TenantDomains(CredentialStore store, CredentialDirectory directory, Consumer<Set<String>> listener) {
         this.store = store;
         this.directory = directory;
         this.listener = listener;
     }
 
-    /** Returns the present domains, and calls the listener from now on. Call it once, after the store has read its file. */
+    /**
+     * Returns the current domains and starts reporting changes to the listener. Call this method once, after the store
+     * has read its file.
+     */
     public synchronized Set<String> follow() {
         store.onChange(this::update);
         domains = read();
@@ -48,8 +55,8 @@ public final class TenantDomains {
     }
 
     /**
-     * Returns the current domains and schedules the next check, because the store does not report that a credential has
-     * expired.
+     * Returns the current domains and schedules the next check. Scheduled checks are needed because the store sends no
+     * notification when a credential expires.
      */
     private Set<String> read() {
         List<IssuedCredential> valid = directory.ofTenants();

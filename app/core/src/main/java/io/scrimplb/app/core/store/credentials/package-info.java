@@ -1,6 +1,7 @@
 /**
- * Who may get into the cluster: the invitations, tokens and machines that the load balancers know, and which of them are revoked. The list
- * holds no secret. It travels between load balancers also if the configuration is in a database.
+ * Controls access to the cluster by tracking invitations, tokens, enrolled machines and revocations. The credential
+ * table contains no secrets. It is replicated directly between load balancers, even if the configuration is stored in a
+ * database.
  */
 @NullMarked
 package io.scrimplb.app.core.store.credentials;

@@ -29,21 +29,28 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings changes to all load balancers. The coordinator accepts them one after the other, so that only one of two operators
- * wins. It sends each to the others and waits until they have it. If it does not answer, the load balancer that was asked accepts the
- * change itself; the same revision can be accepted twice without harm. Only for the thread of the store.
+ * Replicates configuration changes to all load balancers. Confined to the store's thread.
+ *
+ * <p>All changes go through one load balancer, the coordinator, so that only one of two competing edits succeeds. The
+ * coordinator sends each change to its peers and waits for their acknowledgements.
+ *
+ * <p>If the coordinator does not respond, the load balancer that received the edit commits it itself. It is harmless if
+ * both end up committing the same revision.
  */
 final class ChangeCoordinator {
-    /** How long the coordinator waits until the others have a change. */
+    /** How long the coordinator waits for its peers to store a change. */
     static final long STORE_MILLIS = 3_000;
 
-    /** How long to wait for the coordinator. Longer than it waits itself. */
+    /**
+     * How long to wait for the coordinator to answer a proposed change. This exceeds {@code STORE_MILLIS}, because the
+     * coordinator first waits for its peers to store the change.
+     */
     static final long COORDINATOR_MILLIS = STORE_MILLIS + 1_000;
 
-    /** How often an edit is adapted to what others changed in the meantime. */
+    /** Maximum number of times an edit is retried on top of concurrent changes. */
     static final int MAX_TRIES = 20;
 
-    /** Gets the result of an edit, once. */
+    /** Receives the result of an edit exactly once. */
     interface Callback {
         void saved(SaveResult saved);
 
@@ -51,9 +58,12 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Asks the coordinator to accept a revision.
+     * Asks the coordinating load balancer to accept a revision.
      *
-     * @param history the sender's history of the document. It is sent after a refusal, because the coordinator may be out of date
+     * <p>The coordinator may refuse because it lacks the revisions that this one builds on. A retry therefore includes
+     * them.
+     *
+     * @param history the sender's history of the document; empty on the first attempt
      */
     record Proposal(Revision revision, Optional<DocumentHistory> history) {}
 
@@ -61,7 +71,12 @@ final class ChangeCoordinator {
 
     record Accepted(Replication replication) implements Decision {}
 
-    /** @param history the coordinator's history of the document, if the revision did not follow it */
+    /**
+     * The coordinator's rejection of a proposed revision.
+     *
+     * @param history the coordinator's history of the document; present if the proposal was not based on the
+     *     coordinator's current revision
+     */
     record Refused(StoreException.Kind kind, String message, Optional<DocumentHistory> history) implements Decision {}
 
     private static final JsonBinding BINDING = JsonBinding.STANDARD
@@ -72,12 +87,18 @@ final class ChangeCoordinator {
                     RevisionCodec::writeWithKey,
                     text -> RevisionCodec.readWithKey(text).orElseThrow());
 
-    /** JSON may double the length of a history. */
+    /**
+     * The request that proposes a revision to the coordinator. Its size limit is twice that of a document history,
+     * because embedding the history in a JSON string can double its length.
+     */
     static final Question<Proposal, Decision> PROPOSE = new Question<>(
                     "config-propose", Codec.of(BINDING, Proposal.class), Codec.of(BINDING, Decision.class))
             .withMaxChars(2 * RevisionCodec.MAX_HISTORY_CHARS);
 
-    /** Asks a load balancer to store an accepted revision. The answer is its {@link DocumentTable#objection}, or empty. */
+    /**
+     * Asks a load balancer to store a revision that the coordinator has accepted. The answer is an empty string on
+     * success, and otherwise the reason given by {@link DocumentTable#objection}.
+     */
     static final Question<Revision, String> STORE =
             new Question<>("config-store", Codec.of(BINDING, Revision.class), Codec.TEXT);
 
@@ -89,7 +110,9 @@ final class ChangeCoordinator {
         private int tries;
         private @Nullable Revision proposed;
 
-        /** Coordinators that have got a revision for it and have not refused that. */
+        /**
+         * The coordinators that may have accepted this edit. Each was sent a proposed revision and has not rejected it.
+         */
         private final Set<String> inDoubt = new HashSet<>();
 
         private Request(Edit edit, Callback callback, long deadline) {
@@ -99,7 +122,7 @@ final class ChangeCoordinator {
         }
     }
 
-    /** A revision that the others have to store. */
+    /** A revision that is being replicated to the peers. */
     private final class Round {
         private final Set<String> waiting = new LinkedHashSet<>(peers.otherIds());
         private final Set<String> stored = new HashSet<>();
@@ -153,8 +176,8 @@ final class ChangeCoordinator {
     private final List<Round> rounds = new ArrayList<>();
 
     /**
-     * @param caughtUp whether this load balancer has the documents of the others, as far as it can tell
-     * @param onChange runs after the table may have changed
+     * @param caughtUp whether this load balancer appears to have all documents that the other load balancers have
+     * @param onChange runs whenever the table may have changed
      */
     ChangeCoordinator(
             DocumentTable table,
@@ -193,7 +216,10 @@ final class ChangeCoordinator {
         }
     }
 
-    /** Returns the oldest load balancer that shares documents, or nothing if that is this one. */
+    /**
+     * Returns the id of the coordinator, which is the oldest load balancer that takes part in replicating the
+     * documents. Returns empty if this load balancer is the coordinator.
+     */
     private Optional<String> coordinator() {
         return peers.view()
                 .flatMap(view -> view.all().stream()
@@ -206,7 +232,8 @@ final class ChangeCoordinator {
     private void propose(Request request) {
         long millisLeft = request.deadline - worker.millis();
         if (millisLeft > 0 && request.proposed == null && !(peers.view().isPresent() && caughtUp.getAsBoolean())) {
-            // This load balancer may have missed changes, and If-Match would be checked against an old revision.
+            // Postpone the edit until this load balancer has caught up with its peers. Otherwise If-Match could be
+            // checked against an outdated revision.
             return;
         }
         Optional<String> coordinator = millisLeft > 0 ? coordinator() : Optional.empty();
@@ -234,7 +261,10 @@ final class ChangeCoordinator {
         }
     }
 
-    /** Reuses the previous revision if possible, because a coordinator may already have accepted it. */
+    /**
+     * Returns the revision to propose for an edit. If possible, a retry reuses the previous attempt's revision. A
+     * coordinator may already have accepted that revision, so creating a new one could apply the edit twice.
+     */
     private Revision revisionFor(Request request) throws StoreException {
         if (request.proposed == null || !(table.knows(request.proposed) || table.follows(request.proposed))) {
             request.proposed = table.prepare(request.edit, roster);
@@ -242,7 +272,11 @@ final class ChangeCoordinator {
         return request.proposed;
     }
 
-    /** @param decision null if the coordinator has left or has not answered in time */
+    /**
+     * Handles the coordinator's response to a proposed revision.
+     *
+     * @param decision the response, or null if the coordinator has left or has not answered in time
+     */
     private void apply(Request request, Revision revision, String coordinator, @Nullable Decision decision) {
         if (!requests.contains(request)) {
             return;
@@ -267,7 +301,8 @@ final class ChangeCoordinator {
         if (table.merge(history)) {
             onChange.run();
         }
-        // Either side may have missed changes of other documents too.
+        // The two load balancers disagreed about this document, so they may disagree about others too. Compare all
+        // documents now.
         replicated.compareNow();
     }
 
@@ -276,7 +311,11 @@ final class ChangeCoordinator {
         request.callback.refused(unlessInDoubt(request, reason));
     }
 
-    /** A refusal promises that nothing has changed. */
+    /**
+     * Returns the error to report for a failed edit. This is normally the given refusal, which promises that nothing
+     * has changed. But if a coordinator never answered, it may have accepted the edit. In that case the error says that
+     * the outcome is unknown.
+     */
     private static StoreException unlessInDoubt(Request request, StoreException refusal) {
         return !request.inDoubt.isEmpty()
                 ? StoreException.unknown(
@@ -286,7 +325,8 @@ final class ChangeCoordinator {
 
     private CompletableFuture<Decision> decide(Member from, Proposal proposal) {
         if (!peers.otherIds().contains(from.id())) {
-            // The round would leave out the sender.
+            // Ignore a proposal from a sender that this load balancer does not see as a cluster member. Accepted
+            // revisions are sent only to members, so the sender would not receive its own change.
             return Peers.noAnswer();
         }
         proposal.history().ifPresent(this::merge);
@@ -310,7 +350,8 @@ final class ChangeCoordinator {
             table.append(revision);
             onChange.run();
         } else if (!table.knows(revision)) {
-            // The comparison fetches the revision, so that the request can be answered when it is resent.
+            // The revision does not build on the local history, so fetch the peers' histories first. Leave the request
+            // unanswered; the sender will repeat it.
             replicated.compareNow();
             return Peers.noAnswer();
         }
@@ -321,7 +362,7 @@ final class ChangeCoordinator {
         return !requests.isEmpty();
     }
 
-    /** Refuses all edits that no load balancer has accepted, and no longer waits for others to store the rest. */
+    /** Fails all uncommitted edits, and completes the committed edits without waiting for replication. */
     void close() {
         for (Round round : List.copyOf(rounds)) {
             round.finish();

@@ -20,25 +20,28 @@ import java.util.TreeSet;
 /**
  * The revisions of one document. Immutable.
  *
- * <p>A revision that no other one replaces is a head. One head is the current revision, and the others are conflicts. Two histories
- * are joined by taking all revisions of both, so the order in which load balancers receive changes does not matter (a state-based CRDT:
- * Shapiro et al., 'Conflict-free Replicated Data Types', 2011). If both have gone on, {@link DocumentMerge} adds a revision that replaces
- * their two current ones.
+ * <p>A revision without a successor is called a head. One head is the current revision, and any others are conflicts.
+ * Histories are merged by taking the union of their revisions, so the order in which changes arrive does not matter (a
+ * state-based CRDT: Shapiro et al., 'Conflict-free Replicated Data Types', 2011). If two histories have diverged,
+ * {@link DocumentMerge} adds a revision that replaces both current revisions.
  */
 final class DocumentHistory {
-    /** Replaced revisions that are kept. */
+    /** Maximum number of replaced revisions that are kept. */
     static final int MAX_REVISIONS = 100;
 
-    /** Content of all replaced revisions that are kept, in characters. Enough for two of the largest documents. */
+    /**
+     * Maximum total content length of the replaced revisions that are kept. This fits two documents of the maximum
+     * size.
+     */
     static final int MAX_CHARS = 2 * DocumentContent.MAX_CHARS;
 
     /**
-     * Ids that are remembered of replaced revisions that are no longer kept. A load balancer that was away for more changes of one
-     * document shows its last revision as a conflict.
+     * Maximum number of discarded revisions whose ids are remembered. If a load balancer misses more changes to a
+     * document than this, its outdated revision is no longer recognised as replaced and shows up as a conflict.
      */
     static final int MAX_FORGOTTEN = 1_000;
 
-    /** Conflicts that are shown. Older ones are still in the history. */
+    /** Maximum number of conflicts shown. Older conflicts remain in the history. */
     static final int MAX_CONFLICTS = 20;
 
     private static final Comparator<Revision> CURRENT_FIRST = Comparator.comparing(
@@ -46,9 +49,9 @@ final class DocumentHistory {
             .thenComparing(Revision.PRECEDENCE.reversed());
 
     private final DocumentKey key;
-    /** The newest first. */
+    /** The retained revisions by id, newest first. */
     private final Map<String, Revision> revisions;
-    /** Ids of all revisions that others replace, as far as they are known. The oldest first. */
+    /** The ids of all revisions known to have a successor, oldest first. */
     private final Set<String> replaced;
 
     private final Document document;
@@ -69,10 +72,10 @@ final class DocumentHistory {
     }
 
     /**
-     * Makes a history.
+     * Creates a history.
      *
-     * @param replaced ids of revisions that are no longer kept and have a successor
-     * @return empty if no revision can be the current one
+     * @param replaced the ids of discarded revisions that have a successor
+     * @return the history, or empty if it would have no head
      */
     static Optional<DocumentHistory> of(DocumentKey key, Collection<Revision> all, Collection<String> replaced) {
         Map<String, Revision> byId = new LinkedHashMap<>();
@@ -103,8 +106,8 @@ final class DocumentHistory {
             if (replaced.contains(revision.id())) {
                 count++;
                 chars += revision.content().map(String::length).orElse(0);
-                // Nothing older follows, even if it is small. So two load balancers with the same revisions keep the
-                // same.
+                // After one revision exceeds the limits, drop all older ones too, even small ones. This makes every
+                // load balancer keep the same revisions.
                 full |= count > MAX_REVISIONS || chars > MAX_CHARS;
                 if (full) {
                     continue;
@@ -133,7 +136,7 @@ final class DocumentHistory {
         return TableDefinition.hash(all.toString());
     }
 
-    /** This history with further revisions, or this one if they are known. */
+    /** Returns a history with the given revisions added, or this instance if all are already known. */
     DocumentHistory with(Collection<Revision> more, Collection<String> moreReplaced) {
         if (revisions.keySet().containsAll(more.stream().map(Revision::id).toList())
                 && replaced.containsAll(moreReplaced)) {
@@ -143,7 +146,8 @@ final class DocumentHistory {
         all.addAll(more);
         Set<String> allReplaced = new LinkedHashSet<>(replaced);
         allReplaced.addAll(moreReplaced);
-        // Without a head only if the other side is broken.
+        // Keep the existing history if the combined one would have no current revision. Only corrupt data from a peer
+        // can cause that.
         return of(key, all, allReplaced).orElse(this);
     }
 
@@ -155,7 +159,7 @@ final class DocumentHistory {
         return document;
     }
 
-    /** The newest first. */
+    /** Returns the retained revisions, newest first. */
     List<Revision> revisions() {
         return List.copyOf(revisions.values());
     }
@@ -168,12 +172,12 @@ final class DocumentHistory {
         return document.current();
     }
 
-    /** Empty if it is no longer kept. */
+    /** Returns the revision with the given id, or empty if it is not retained. */
     Optional<Revision> revision(String id) {
         return Optional.ofNullable(revisions.get(id));
     }
 
-    /** The latest time of all revisions, in ms since 1970. */
+    /** Returns the latest timestamp of any revision, in epoch milliseconds. */
     long latestMillis() {
         return revisions.values().stream()
                 .mapToLong(revision -> revision.time().toEpochMilli())
@@ -182,8 +186,11 @@ final class DocumentHistory {
     }
 
     /**
-     * Whether only edits lead from a revision to the current one, and no merge. One history can never say so of two revisions that were
-     * made without knowledge of each other. So only one of them can be confirmed by a majority.
+     * Returns whether the given revision is the current one, or led to the current one through plain edits without any
+     * merge.
+     *
+     * <p>This can be true for at most one of two concurrent revisions. Load balancers confirm a revision as saved only
+     * if it is true, so two concurrent revisions cannot both be confirmed by a majority.
      */
     boolean isUncontested(String id) {
         Optional<Revision> step = Optional.of(current());
@@ -195,17 +202,17 @@ final class DocumentHistory {
         return step.isPresent();
     }
 
-    /** The current revision and the conflicts. */
+    /** Returns the revision with the given id if it is the current revision or a conflict. */
     Optional<Revision> head(String id) {
         return revision(id).filter(revision -> !replaced.contains(id));
     }
 
-    /** Whether this revision is or was part of the history. */
+    /** Returns whether the revision is or was part of this history. */
     boolean knows(String id) {
         return revisions.containsKey(id) || replaced.contains(id);
     }
 
-    /** Equal if two load balancers have the same revisions. */
+    /** Returns a digest that is equal for histories with the same revisions. */
     long digest() {
         return digest;
     }

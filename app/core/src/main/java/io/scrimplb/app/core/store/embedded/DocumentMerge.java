@@ -22,22 +22,23 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Joins two histories of a document that were changed without knowledge of each other: a three-way merge by key. A key is a member of
- * an object at any depth; a list counts as one value. A key that only one side has written takes that side's value. If both have
- * written different values, the later write counts, and the other one becomes a conflict.
+ * Performs a three-way merge by key of two diverged histories of a document. A key is an object member at any depth,
+ * and a list is treated as a single value. A key written by only one side takes that side's value. If both sides wrote
+ * different values, the later write wins and the earlier write becomes a conflict.
  *
- * <p>The result depends only on the two histories. So two load balancers that merge at the same time make the same revisions.
+ * <p>The result depends only on the two histories, so load balancers that merge concurrently produce identical
+ * revisions.
  */
 final class DocumentMerge {
     private static final JsonNode ABSENT = MissingNode.getInstance();
     private static final BinaryOperator<Revision> LATER = BinaryOperator.maxBy(Revision.PRECEDENCE);
 
-    /** The side whose current revision is the later one, and the other one. */
+    /** Of the two histories being merged, the one whose current revision is newer. */
     private final Side first;
 
     private final Side second;
 
-    /** The keys that have lost, by the revision that wrote them. */
+    /** The keys whose values lost in the merge, grouped by the revision that wrote them. */
     private final Map<Revision, List<String>> lost = new LinkedHashMap<>();
 
     private DocumentMerge(DocumentHistory later, DocumentHistory earlier) {
@@ -46,10 +47,11 @@ final class DocumentMerge {
     }
 
     /**
-     * The history that has all of two.
+     * Merges two histories.
      *
-     * @param valid whether a merged revision may be used. If not, the later side counts as a whole, and the other one is a conflict
-     * @return {@code own} itself if {@code other} has nothing new
+     * @param valid tests whether a merged revision is acceptable. If it is not, the later side wins entirely and the
+     *     other side becomes a conflict
+     * @return the merged history, or {@code own} itself if {@code other} contains nothing new
      */
     static DocumentHistory of(DocumentHistory own, DocumentHistory other, Predicate<Revision> valid) {
         List<Revision> revisions = new ArrayList<>(other.revisions());
@@ -57,8 +59,8 @@ final class DocumentMerge {
         if (!own.knows(other.current().id()) && !other.knows(own.current().id())) {
             boolean ownIsLater = Revision.PRECEDENCE.compare(own.current(), other.current()) > 0;
             DocumentMerge merge = ownIsLater ? new DocumentMerge(own, other) : new DocumentMerge(other, own);
-            // A side that has only merged what the other one has too gives way. Otherwise merges could cause merges for
-            // ever.
+            // Create a merge revision only if both sides contain new edits. If one side has added nothing but merges,
+            // let the other side win. Otherwise load balancers could keep merging each other's merges forever.
             if (!merge.second.edited) {
                 replaced.add(merge.second.current.id());
             } else if (!merge.first.edited) {
@@ -104,7 +106,7 @@ final class DocumentMerge {
                         Provenance.Kind.CONFLICT, keys.stream().sorted().toList()));
     }
 
-    /** The merged value of a key, from its values on the first and the second side. */
+    /** Returns the merged value of a key, given its values in the two histories. */
     private JsonNode value(String key, JsonNode one, JsonNode other) {
         if (one.equals(other)) {
             return one;
@@ -123,14 +125,16 @@ final class DocumentMerge {
         }
         boolean oneWins = Revision.PRECEDENCE.compare(oneWriter.get(), otherWriter.get()) > 0;
         Revision loser = oneWins ? otherWriter.get() : oneWriter.get();
-        // The writer is the same in whatever order load balancers merge, but an object may have had several.
+        // Record the conflict under the revision that wrote the losing value, which is the same in whatever order
+        // histories are merged. That revision may not hold the whole value, if several edits built up an object. In
+        // that case, use the losing side's current revision.
         boolean hasValue = json(loser).at(key).equals(oneWins ? other : one);
         lost.computeIfAbsent(hasValue ? loser : (oneWins ? second : first).current, any -> new ArrayList<>())
                 .add(key);
         return oneWins ? one : other;
     }
 
-    /** A conflict as operators see it: with the content that the document would have if they took its values. */
+    /** Returns a conflict as shown to operators, with its losing values applied on top of the current content. */
     static Revision onTopOf(Revision current, Revision conflict) {
         if (conflict.provenance().kind() != Provenance.Kind.CONFLICT) {
             return conflict;
@@ -151,7 +155,10 @@ final class DocumentMerge {
                 conflict.provenance());
     }
 
-    /** The target with the source's value at a key. Where the target has no object on the way there, it gets the source's. */
+    /**
+     * Copies the value at a key from the source into the target. If the target lacks an enclosing object, the source's
+     * whole object is copied.
+     */
     private static JsonNode with(JsonNode target, JsonPointer key, JsonNode source) {
         if (key.matches() || !(target instanceof ObjectNode object)) {
             return source;
@@ -161,7 +168,7 @@ final class DocumentMerge {
         return object;
     }
 
-    /** Those of some keys, as JSON pointers, that have the same value in two contents. */
+    /** Returns the keys, given as JSON pointers, whose values are equal in both contents. */
     static List<String> unchanged(List<String> keys, Optional<String> before, Optional<String> after) {
         JsonNode one = json(before);
         JsonNode other = json(after);
@@ -199,7 +206,7 @@ final class DocumentMerge {
         return json.isMissingNode() ? Optional.empty() : Optional.of(json.toString());
     }
 
-    /** What one history has written that the other one does not know. */
+    /** The writes in one history that are unknown to the other history. */
     private static final class Side {
         private final Revision current;
 
@@ -233,8 +240,10 @@ final class DocumentMerge {
         }
 
         /**
-         * The revisions before this one are no longer kept, so it counts as the writer of all that differs from the last common one. If that
-         * is gone too, it has written every key: a conflict too many is better than a change that vanishes.
+         * Estimates which keys a revision wrote, for a revision whose parent is no longer stored.
+         *
+         * <p>The revision is compared with the latest revision that both histories share. If there is none, it is
+         * assumed to have written every key, because a false conflict is better than a lost change.
          */
         private void bridgeGap(Revision revision, DocumentHistory own, DocumentHistory other) {
             Stream.concat(own.revisions().stream(), other.revisions().stream())
@@ -258,7 +267,8 @@ final class DocumentMerge {
         private void compare(String key, JsonNode before, JsonNode after, Revision writer) {
             if (after.isObject() && (before.isObject() || before.isMissingNode())) {
                 if (before.isMissingNode() && after.isEmpty()) {
-                    // A new object says nothing about keys that others put into it. No real key is written like this.
+                    // The revision created an empty object. Record that as a write to a dummy key inside the object. A
+                    // write to the object itself would cause a false conflict if the other side added keys to it.
                     writers.merge(key + "/~", writer, LATER);
                 }
                 names(before, after)
@@ -268,9 +278,9 @@ final class DocumentMerge {
             }
         }
 
-        /** The latest revision that has written a key, a key inside it, or a key around it. */
+        /** Returns the latest revision that wrote the key, one of its descendants or one of its ancestors. */
         Optional<Revision> lastWriter(String key) {
-            // '0' is the character after '/'.
+            // This range selects all keys that start with key + "/", because '0' is the character after '/'.
             List<Revision> all =
                     new ArrayList<>(writers.subMap(key + "/", key + "0").values());
             for (int end = key.length(); end >= 0; end = key.lastIndexOf('/', end - 1)) {

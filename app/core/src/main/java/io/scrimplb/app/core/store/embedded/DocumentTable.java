@@ -30,17 +30,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The documents of this load balancer, in memory and on disk, and the rules for changing them. {@link #current} and {@link
- * #history} are thread-safe; everything else is only for the thread of the store.
+ * Holds this load balancer's documents in memory and on disk, and enforces the rules for changing them. {@link
+ * #current} and {@link #history} are thread-safe; all other methods are confined to the store's thread.
  */
 final class DocumentTable {
-    /** Documents that are not deleted. */
+    /** Maximum number of documents, excluding deleted documents. */
     static final int MAX_DOCUMENTS = 1_000;
 
-    /** Deleted documents whose history is kept, the latest ones. */
+    /** Number of most recently deleted documents whose history is kept. */
     static final int MAX_DELETED = 1_000;
 
-    /** Problems that a refusal names. It has to fit into a message to another load balancer. */
+    /** Maximum number of problems listed in a rejection, which must fit in a message to a peer. */
     static final int MAX_PROBLEMS = 20;
 
     private static final String ENDING = ".json";
@@ -110,11 +110,15 @@ final class DocumentTable {
     }
 
     /**
-     * Makes the revision for an edit, but does not add it. An edit that changes nothing gets one too, because it has to outrank earlier
-     * changes that this load balancer does not know yet.
+     * Creates the revision for an edit without committing it.
      *
-     * @return the current revision if the edit only repeats a repetition while no load balancer is away. Otherwise a job that sends the same
-     *     document again and again would push all changes out of the history
+     * <p>An edit normally gets a new revision even if it leaves the content unchanged. It must still override any
+     * earlier change that has not yet arrived from another load balancer.
+     *
+     * <p>The exception is when such an edit is repeated while all load balancers are connected. This stops a script
+     * that keeps sending the same document from pushing real changes out of the history.
+     *
+     * @return the new revision, or the current revision if no new one is needed
      */
     Revision prepare(Edit edit, Roster roster) throws StoreException {
         Optional<DocumentHistory> history = history(edit.key());
@@ -149,9 +153,10 @@ final class DocumentTable {
     }
 
     /**
-     * Adds a revision that has to fit to the current state. It is on disk when this returns. Does nothing if it is known.
+     * Validates a revision and writes it durably. Does nothing if the revision is already known.
      *
-     * @throws StoreException if it does not fit, is not valid, or cannot be written; then nothing has changed
+     * @throws StoreException if the revision does not follow the current state, is invalid, or cannot be written;
+     *     nothing is changed in that case
      */
     void commit(Revision revision) throws StoreException {
         if (knows(revision)) {
@@ -188,12 +193,18 @@ final class DocumentTable {
                 .orElseThrow();
     }
 
-    /** Adds a revision that another load balancer has accepted, and that {@link #follows} the current one. As {@link #merge}. */
+    /**
+     * Adds a revision that a peer has committed and that {@link #follows} the current revision. It takes effect in the
+     * same way as {@link #merge}.
+     */
     void append(Revision revision) {
         use(extended(revision));
     }
 
-    /** Why this load balancer does not count among those that have saved a known revision; empty if it does. */
+    /**
+     * Checks whether this load balancer can confirm a known revision as saved. Returns empty if it can, and the reason
+     * otherwise.
+     */
     Optional<String> objection(Revision revision) {
         boolean uncontested = history(revision.key())
                 .filter(history -> history.isUncontested(revision.id()))
@@ -209,7 +220,10 @@ final class DocumentTable {
                 .orElse(false);
     }
 
-    /** Whether a revision replaces the current one, and nothing but conflicts beside it. */
+    /**
+     * Returns whether a revision directly follows the document's current revision. The current revision must be one of
+     * its parents. Any other parents must be revisions that conflict with the current revision.
+     */
     boolean follows(Revision revision) {
         List<String> parents = revision.parents();
         return history(revision.key())
@@ -251,10 +265,10 @@ final class DocumentTable {
     }
 
     /**
-     * Adds what another load balancer has. It counts even if it cannot be written now. {@link #current} has it after the next {@link
-     * #refresh}, since often many documents come one after the other.
+     * Merges a peer's history. The result is used even if it cannot be written to disk yet. {@link #current} is not
+     * updated until the next {@link #refresh}, because histories often arrive in bursts.
      *
-     * @return whether anything was new
+     * @return whether the history contained anything new
      */
     boolean merge(DocumentHistory other) {
         DocumentHistory before = histories.get(other.key());
@@ -266,7 +280,11 @@ final class DocumentTable {
         return after != before;
     }
 
-    /** Two valid changes of different keys can contradict each other. The parts of a document that are not valid would have no effect. */
+    /**
+     * Returns true if merging two revisions has introduced no new validation problems. Changes to different keys can be
+     * valid separately but invalid together. Such changes must not be merged, because load balancers would ignore the
+     * invalid settings.
+     */
     private boolean isValid(Revision merged, DocumentHistory one, DocumentHistory other) {
         List<String> problems = new ArrayList<>(rules.problems(Configuration.EMPTY.with(merged)));
         if (!problems.isEmpty()) {
@@ -294,14 +312,14 @@ final class DocumentTable {
         }
     }
 
-    /** Tries again to write what could not be written. */
+    /** Retries the writes that have failed. */
     void writeAgain() {
         for (DocumentKey key : List.copyOf(unwritten.keySet())) {
             history(key).ifPresent(this::write);
         }
     }
 
-    /** Why the latest state of a document is not on disk; empty if it is. */
+    /** Returns the error if the latest state of the document could not be written to disk. */
     Optional<String> writeProblem(DocumentKey key) {
         return Optional.ofNullable(unwritten.get(key));
     }
@@ -358,7 +376,7 @@ final class DocumentTable {
         return key.kind() + "." + key.name() + ENDING;
     }
 
-    /** Empty for other files. */
+    /** Returns the document key for a file name, or empty if the file is not a document. */
     private static Optional<DocumentKey> key(String file) {
         String key = file.substring(0, file.length() - ENDING.length()).replaceFirst("\\.", "/");
         try {

@@ -14,19 +14,19 @@ import java.util.Optional;
 
 /** The files of an embedded store, for moving its documents to and from another store. Not thread-safe. */
 public final class EmbeddedFiles implements AutoCloseable {
-    /** Documents that the embedded store takes, without deleted ones. */
+    /** Maximum number of documents in the embedded store, excluding deleted documents. */
     public static final int MAX_DOCUMENTS = DocumentTable.MAX_DOCUMENTS;
 
-    /** Revisions of a document that it keeps or remembers. */
+    /** Maximum number of revisions per document that the embedded store retains or remembers by id. */
     public static final int MAX_REMEMBERED = 1 + DocumentHistory.MAX_REVISIONS + DocumentHistory.MAX_FORGOTTEN;
 
     private final StateDirectory directory;
     private final DocumentTable table;
 
     /**
-     * Reads the files. A load balancer may be using them.
+     * Reads the files, which may be in use by a load balancer.
      *
-     * @param state directory for all state of a load balancer
+     * @param state the load balancer's state directory
      */
     public EmbeddedFiles(StateDirectory state) throws IOException {
         directory = EmbeddedStore.directory(state);
@@ -39,7 +39,7 @@ public final class EmbeddedFiles implements AutoCloseable {
         return table.current();
     }
 
-    /** The revisions that are kept, the oldest first. */
+    /** Returns the retained revisions of a document, oldest first. */
     public List<Revision> revisions(DocumentKey key) {
         List<Revision> all = new ArrayList<>(
                 table.history(key).map(DocumentHistory::revisions).orElse(List.of()));
@@ -47,7 +47,7 @@ public final class EmbeddedFiles implements AutoCloseable {
         return all;
     }
 
-    /** Whether a revision is or was part of a document's history. */
+    /** Returns whether a revision is or was part of a document's history. */
     public boolean knows(DocumentKey key, String revision) {
         return table.history(key).filter(history -> history.knows(revision)).isPresent();
     }
@@ -55,8 +55,8 @@ public final class EmbeddedFiles implements AutoCloseable {
     /**
      * Adds revisions, as if another load balancer had sent them.
      *
-     * @param replaced ids of further revisions that have a successor, the oldest first
-     * @throws IOException if a load balancer is using the files, or they cannot be written
+     * @param replaced the ids of other revisions that are known to be superseded, oldest first
+     * @throws IOException if the files are in use by a load balancer or cannot be written
      */
     public void merge(DocumentKey key, Collection<Revision> revisions, Collection<String> replaced) throws IOException {
         directory.hold();

@@ -32,17 +32,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the shared configuration in files of this load balancer, and shares it with the others through messages. Needs no other
- * program. Thread-safe.
+ * Stores the shared configuration in local files and replicates it through cluster messages, without an external
+ * database. Thread-safe.
  */
 public final class EmbeddedStore implements ConfigStore {
 
     /**
-     * The longest time that {@link #save} blocks. It takes eight seconds if the coordinator hangs, and longer only if the disk does.
+     * Maximum time that {@link #save} blocks. A save takes eight seconds if the coordinator hangs, and longer only if
+     * the disk hangs.
      */
     private static final long SAVE_SECONDS = 15;
 
-    /** The shortest time between two calls of the listeners for what comes from others, which are often many documents. */
+    /** Minimum interval between listener notifications for changes from peers, which often arrive in bursts. */
     private static final long PAUSE_MILLIS = 50;
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
@@ -55,7 +56,7 @@ public final class EmbeddedStore implements ConfigStore {
     private final List<Consumer<Configuration>> listeners = new ArrayList<>();
     private Configuration published = Configuration.EMPTY;
 
-    /** Like the next field, only for the thread of the store. */
+    /** When the listeners were last notified. This field and the next are confined to the store's thread. */
     private long publishedAt = worker.millis() - PAUSE_MILLIS;
 
     private boolean publishesSoon;
@@ -65,14 +66,21 @@ public final class EmbeddedStore implements ConfigStore {
     private volatile boolean loaded;
     private volatile boolean closed;
 
-    /** @param state directory for all state of this process */
+    /**
+     * Creates the store.
+     *
+     * @param state this process's state directory
+     */
     public EmbeddedStore(StateDirectory state, ConfigurationRules rules, Peers peers, Roster roster) {
         this.directory = directory(state);
         this.documents = new SharedDocuments(
                 new DocumentTable(new DirectoryFiles(directory), rules), peers, roster, worker, () -> update(false));
     }
 
-    /** Reads the configuration from disk. Edits wait for the first view. */
+    /**
+     * Reads the configuration from disk. Edits are postponed until this load balancer knows which other members are in
+     * the cluster.
+     */
     @Override
     public void open(FeatureContext context) throws StartException {
         try {
@@ -98,9 +106,10 @@ public final class EmbeddedStore implements ConfigStore {
     }
 
     /**
-     * Brings the listeners and the status up to date. Runs on the worker.
+     * Notifies the listeners of changes and updates the status. Runs on the worker.
      *
-     * @param immediately whether the listeners are called even within {@link #PAUSE_MILLIS} of the previous call
+     * @param immediately true to notify the listeners even if they were last notified less than {@link #PAUSE_MILLIS}
+     *     ago
      */
     private void update(boolean immediately) {
         long began = worker.millis();
@@ -199,7 +208,10 @@ public final class EmbeddedStore implements ConfigStore {
         }
     }
 
-    /** The listeners get the new configuration before the author of the change is answered. */
+    /**
+     * Sends the current configuration to the listeners, and then runs {@code completion}, which reports the result of a
+     * save. By the time a save returns, the listeners have therefore seen the change.
+     */
     private void answer(Runnable completion) {
         try {
             update(true);
@@ -230,7 +242,8 @@ public final class EmbeddedStore implements ConfigStore {
 
     @Override
     public boolean isCaughtUp() {
-        // Right after a pause, the thread of the store may not have noticed it yet.
+        // Return false if the process has just resumed from a pause and may have missed changes. The store's thread may
+        // not have cleared caughtUp yet.
         return !pauses.isStale() && caughtUp;
     }
 

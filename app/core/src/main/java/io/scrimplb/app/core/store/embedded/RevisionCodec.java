@@ -34,10 +34,16 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 final class RevisionCodec {
-    /** Maximum length of an encoded history, with its replaced revisions, 21 heads and ids. JSON may double the length of the content. */
+    /**
+     * Maximum length of an encoded history. It has room for the current revision, 20 conflicts, the retained older
+     * revisions and the ids of discarded revisions, even if JSON escaping doubles the length of the content.
+     */
     static final int MAX_HISTORY_CHARS = 2 << 20;
 
-    /** Separates histories with an empty line. A damaged history is skipped, so that it does not hold up the others. */
+    /**
+     * The codec for a list of document histories, which are separated by empty lines. A damaged history is skipped when
+     * decoding, so that the other histories are still replicated.
+     */
     static final Codec<List<DocumentHistory>> HISTORIES = new Codec<>(
             histories -> histories.stream().map(RevisionCodec::writeWithKey).collect(Collectors.joining("\n")),
             text -> Stream.of(text.split("\n\n"))
@@ -53,7 +59,10 @@ final class RevisionCodec {
         return history.key() + "\n" + write(history);
     }
 
-    /** Returns nothing if the text is empty, or if any revision is damaged. */
+    /**
+     * Parses a history received from another load balancer. Returns empty if the text is empty or any revision is
+     * damaged.
+     */
     static Optional<DocumentHistory> readWithKey(String text) {
         if (text.isEmpty()) {
             return Optional.empty();
@@ -68,13 +77,17 @@ final class RevisionCodec {
         return read.history();
     }
 
-    /** @param damaged number of lines that cannot be used */
+    /**
+     * The result of parsing a history.
+     *
+     * @param damaged the number of unusable lines
+     */
     record Read(Optional<DocumentHistory> history, int damaged) {}
 
     static String write(DocumentHistory history) {
         List<Revision> revisions = history.revisions();
         StringBuilder text = new StringBuilder();
-        // Parents are in the lines of their successors.
+        // Omit the ids that already appear as the parent of another revision.
         Set<String> parents = new HashSet<>();
         revisions.forEach(revision -> parents.addAll(revision.parents()));
         List<String> forgotten =
@@ -99,7 +112,7 @@ final class RevisionCodec {
         }
         Optional<DocumentHistory> history = DocumentHistory.of(key, revisions, replaced);
         if (history.isEmpty()) {
-            // The current revision is lost. The newest one that is left takes its place.
+            // The current revision was lost, so fall back to the newest remaining revision.
             history = DocumentHistory.of(key, revisions, List.of());
         }
         return new Read(history, damaged);
@@ -162,7 +175,12 @@ final class RevisionCodec {
                     provenance.keys());
         }
 
-        /** @throws IllegalArgumentException if the revision is damaged, or breaks a rule that every load balancer checks */
+        /**
+         * Converts this line to a revision.
+         *
+         * @throws IllegalArgumentException if the revision is corrupt or violates a rule that every load balancer
+         *     enforces
+         */
         Revision toRevision() {
             if (content.isPresent() && !DocumentContent.compact(content.get()).equals(content.get())) {
                 throw new IllegalArgumentException("the content is not compact");

@@ -17,23 +17,35 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The shared configuration of one load balancer, as a replicated table of document histories. New revisions go through the
- * {@link ChangeCoordinator}. All time and threads come from the worker, and after {@link #open} only {@link #table} may be called on another thread.
+ * This load balancer's copy of the shared configuration, stored as a replicated table of document histories. New
+ * revisions go through the {@link ChangeCoordinator}.
+ *
+ * <p>This class uses only the worker's clock and thread. After {@link #open}, all methods except {@link #table} must be
+ * called on the worker.
  */
 final class SharedDocuments implements TableStorage<DocumentHistory> {
-    /** The timeout is how long to wait for a load balancer that hangs, or that uses a database instead. */
+    /**
+     * Defines the replicated table of document histories. The timeout ends the wait for a peer that never answers,
+     * because it is hung or uses a database instead of this table.
+     */
     static final TableDefinition<DocumentHistory> DEFINITION = TableDefinition.of(
                     "config", RevisionCodec.HISTORIES, history -> history.key().toString(), DocumentHistory::digest)
             .withMaxEntryChars(RevisionCodec.MAX_HISTORY_CHARS)
             .withTimeout(Duration.ofSeconds(10));
 
-    /** A load balancer that is serving stops being ready while it fetches at least this many documents from a new peer. */
+    /**
+     * If a newly joined peer supplies at least this many new or changed documents, this load balancer considers its own
+     * configuration outdated. It then reports itself as not ready until it has fetched the rest.
+     */
     static final int FAR_BEHIND = 16;
 
-    /** How long a start waits for a cluster, or for a majority of the known load balancers. Those that start together meet sooner. */
+    /**
+     * How long to wait at startup for a cluster view or a majority of the known load balancers. Load balancers that
+     * start together find each other within this time.
+     */
     static final long MEETING_MILLIS = 3_000;
 
-    /** Between attempts to write what could not be written. */
+    /** Interval for retrying failed disk writes. */
     private static final long WRITE_AGAIN_MILLIS = 10_000;
 
     private static final Duration TICK = Duration.ofMillis(500);
@@ -47,7 +59,10 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
     private final Worker worker;
     private final Runnable onChange;
 
-    /** The number of documents that each peer has changed here during its first comparison, by id. */
+    /**
+     * The number of new or changed documents received so far from each newly joined peer, by member ID. A peer is
+     * removed from the map when the initial fetch from it ends.
+     */
     private final Map<String, Integer> fetchedByPeer = new HashMap<>();
 
     private boolean mergedSinceTick;
@@ -102,7 +117,7 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
         return CompletableFuture.completedFuture(true);
     }
 
-    /** Returns whether this load balancer has the documents of the others, as far as it can tell. */
+    /** Returns whether this load balancer appears to have all documents that the other load balancers have. */
     boolean isCaughtUp() {
         if (!viewed && peers.view().isPresent()) {
             viewed = true;
@@ -121,14 +136,15 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
         return replicated.isCaughtUp() && !starting && !farBehind;
     }
 
-    /** Starts an edit. The callback gets the result now or later. */
+    /** Starts an edit. The callback may be invoked immediately or later. */
     void save(Edit edit, ChangeCoordinator.Callback callback) {
         coordinator.save(edit, callback);
     }
 
     private void tick() {
         if (mergedSinceTick) {
-            // A merge may have created a revision that no other load balancer has.
+            // Merging a peer's history may have created a new revision that exists only here. Start a comparison so
+            // that the peers fetch it.
             mergedSinceTick = false;
             replicated.compareNow();
         }
@@ -144,7 +160,7 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
         onChange.run();
     }
 
-    /** Refuses all edits that are not done. */
+    /** Fails all edits that have not been committed. */
     void close() {
         coordinator.close();
     }

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** The files of the store. A file is always replaced as a whole. Only for the thread of the store. */
+/** File access for the embedded store. Files are always replaced atomically. Confined to the store's thread. */
 interface StoreFiles {
     List<String> names() throws IOException;
 
@@ -17,13 +17,13 @@ interface StoreFiles {
     void delete(String name) throws IOException;
 
     /**
-     * Renames a file that cannot be used, so that it is not overwritten.
+     * Renames an unusable file so that it is not overwritten.
      *
-     * @return where it is now, for people
+     * @return the new location, for use in messages
      */
     String setAside(String name) throws IOException;
 
-    /** Where the files are, for people. */
+    /** Returns the location of the files, for use in messages. */
     String place();
 
     /** The files of the store in a directory that only this process writes. */

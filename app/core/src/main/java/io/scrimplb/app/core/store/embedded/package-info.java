@@ -1,6 +1,7 @@
 /**
- * The shared configuration in files of each load balancer, replicated through the cluster. {@link
- * io.scrimplb.app.core.store.embedded.EmbeddedStore} is the entry, and {@code SharedDocuments} the state machine.
+ * Stores the shared configuration in files on each load balancer and replicates it through the cluster. {@link
+ * io.scrimplb.app.core.store.embedded.EmbeddedStore} is the entry point, and {@code SharedDocuments} is the state
+ * machine.
  */
 @NullMarked
 package io.scrimplb.app.core.store.embedded;

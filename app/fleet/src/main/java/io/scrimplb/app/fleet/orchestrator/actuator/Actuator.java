@@ -6,24 +6,28 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 
-/** Makes and removes machines at one provider. All calls block, for a limited time. Messages of exceptions are one line. */
+/**
+ * Creates and removes machines at a provider. All calls block, subject to a timeout. Exception messages are a single
+ * line.
+ */
 public interface Actuator {
     /**
-     * Orders a machine, and need not wait until it runs. Is called at most once for a name.
+     * Orders a machine, without necessarily waiting for it to start. Called at most once per machine name.
      *
-     * @throws OrderRejectedException if it is certain that nothing was made
-     * @throws IOException if the machine may or may not have been made
+     * @throws OrderRejectedException if the machine was definitely not created
+     * @throws IOException if the machine may or may not have been created
      */
     void add(MachineOrder order) throws IOException;
 
     /**
-     * Removes the machine of this name. Succeeds if there is none, because it is called at least twice.
+     * Removes the named machine. Must succeed if the machine does not exist, because this method is called at least
+     * twice.
      *
-     * @param term fencing term of the master
+     * @param term a fencing token that increases with each new master orchestrator
      */
     void remove(String name, long term) throws IOException;
 
-    /** @param directory for the files of local processes */
+    /** @param directory where machines that run as local processes keep their state */
     static Actuator of(OrchestratorConfig.Provider config, Path directory) {
         return switch (config.type()) {
             case COMMAND -> new CommandActuator(config.command().orElseThrow());
@@ -39,7 +43,7 @@ public interface Actuator {
         return new JsonApi(config.url().orElse(URI.create(usual)), config.token());
     }
 
-    /** A provider has not taken an order, so no machine was made. */
+    /** Thrown when the provider did not accept an order, so that no machine was created. */
     final class OrderRejectedException extends IOException {
         private static final long serialVersionUID = 1;
 

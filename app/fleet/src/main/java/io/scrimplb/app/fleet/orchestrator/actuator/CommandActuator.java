@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Calls a program of the operator. The script goes to its standard input, because other users can see arguments. */
+/**
+ * Runs an operator-supplied program to create and remove machines. The startup script is passed on standard input,
+ * because arguments are visible to other users.
+ */
 final class CommandActuator implements Actuator {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
@@ -27,7 +30,8 @@ final class CommandActuator implements Actuator {
         try {
             program.say(order.script());
         } catch (IOException e) {
-            // It need not read the script. Its exit status says how it went.
+            // Ignore the write error, because the program may exit without reading the script from its input. Only its
+            // exit status counts.
         }
         program.finish(LIMIT);
     }

@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Droplets, by the API v2 of DigitalOcean (github.com/digitalocean/openapi, {@code specification/resources/droplets}). */
+/**
+ * Manages droplets through the DigitalOcean API v2 (github.com/digitalocean/openapi, {@code
+ * specification/resources/droplets}).
+ */
 final class DigitalOceanActuator implements Actuator {
     private static final int MAX_PAGES = 40;
 

@@ -7,7 +7,7 @@ import io.scrimplb.app.core.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import java.io.IOException;
 
-/** Servers, by the Cloud API v1 of Hetzner (docs.hetzner.cloud, "Servers"). */
+/** Manages servers through the Hetzner Cloud API v1 (docs.hetzner.cloud, "Servers"). */
 final class HetznerActuator implements Actuator {
     private final JsonApi api;
     private final OrchestratorConfig.Server server;

@@ -9,16 +9,21 @@ import java.net.ConnectException;
 import java.net.http.HttpConnectTimeoutException;
 import javax.net.ssl.SSLHandshakeException;
 
-/** What the statuses of HTTP mean for a machine, at all providers. */
+/** Sends create and delete requests to provider APIs and interprets their HTTP status codes. */
 final class MachineRequests {
-    /** Tag or label of the machines that the orchestrator makes. It removes none without it, whatever its name. */
+    /**
+     * The tag or label on machines created by the orchestrator. A machine without it is never removed, regardless of
+     * its name.
+     */
     static final String MARK = "scrimp-orchestrator";
 
     private MachineRequests() {}
 
     /**
-     * @throws OrderRejectedException without a connection, and after a status 4xx, except for a timeout and a conflict, after which the machine
-     *     may exist
+     * Asks the provider to create a machine.
+     *
+     * @throws OrderRejectedException if it is certain that no machine was created: connecting failed, or the status is
+     *     4xx other than 408 (timeout) and 409 (conflict)
      */
     static void create(JsonApi api, String path, JsonNode body) throws IOException {
         try {
@@ -29,7 +34,8 @@ final class MachineRequests {
             }
             throw e;
         } catch (IOException e) {
-            // The client of the JDK never sends a POST twice, so no earlier attempt has arrived.
+            // Report a failure to connect as a rejected order. The provider cannot have seen an earlier attempt,
+            // because the JDK's HTTP client never retries a POST.
             Throwable cause = e.getCause();
             boolean unsent = cause instanceof ConnectException
                     || cause instanceof HttpConnectTimeoutException
@@ -38,7 +44,7 @@ final class MachineRequests {
         }
     }
 
-    /** @param machine from the provider's list. It may be gone by now */
+    /** @param machine an entry from the provider's machine list; the machine may no longer exist */
     static void delete(JsonApi api, String collection, JsonNode machine) throws IOException {
         if (!machine.path("id").isIntegralNumber()) {
             throw new IOException("a machine in " + collection + " has no id; check the url");
@@ -52,7 +58,7 @@ final class MachineRequests {
         }
     }
 
-    /** The APIs take ids as numbers, and names as texts. */
+    /** Encodes a numeric ID as a JSON number and a name as a JSON string, as the provider APIs expect. */
     static JsonNode idOrName(String text) {
         return text.matches("[0-9]{1,18}")
                 ? JsonNodeFactory.instance.numberNode(Long.parseLong(text))

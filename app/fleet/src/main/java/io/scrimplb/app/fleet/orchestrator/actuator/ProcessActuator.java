@@ -16,13 +16,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * Runs each machine as a process of this host; Linux only. A variable in their environment marks the processes of a machine. So any
- * orchestrator of the same user finds them, and a process id that is used again does no harm.
+ * Runs each machine as a local process; Linux only. A machine's processes are identified by an environment variable, so
+ * any orchestrator running as the same user can find them, and PID reuse is harmless.
  */
 final class ProcessActuator implements Actuator {
     private static final String MARK = "ORCHESTRATED_MACHINE";
 
-    /** As long as the systemd unit waits. */
+    /** How long to wait for the processes to exit. Matches the stop timeout of the systemd unit. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(45);
 
     private final Path directory;
@@ -80,7 +80,7 @@ final class ProcessActuator implements Actuator {
             return ("\0" + Files.readString(file, StandardCharsets.ISO_8859_1))
                     .contains("\0" + MARK + "=" + name + "\0");
         } catch (IOException e) {
-            // It has ended, or it belongs to another user.
+            // The process has exited or belongs to another user.
             return false;
         }
     }

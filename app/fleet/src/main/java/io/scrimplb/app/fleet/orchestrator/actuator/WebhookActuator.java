@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.dnsprovider.JsonApi;
 import java.io.IOException;
 
-/** Posts each order to a server of the operator. */
+/** Posts each add or remove request to a webhook configured by the operator. */
 final class WebhookActuator implements Actuator {
     private final JsonApi api;
 

@@ -1,4 +1,7 @@
-/** Makes and removes machines. {@link io.scrimplb.app.fleet.orchestrator.actuator.Actuator} is the contract; there is one class for each provider. */
+/**
+ * Creates and removes machines. Each provider has its own implementation of {@link
+ * io.scrimplb.app.fleet.orchestrator.actuator.Actuator}.
+ */
 @NullMarked
 package io.scrimplb.app.fleet.orchestrator.actuator;
 

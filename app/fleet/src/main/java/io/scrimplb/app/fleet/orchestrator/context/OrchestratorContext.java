@@ -16,10 +16,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What the orchestrator uses of the load balancer in which it runs. All of it is thread-safe.
+ * The load balancer services that the orchestrator depends on. All of them are thread-safe.
  *
- * @param cluster for its view, which has the backends too. Not called before the start
- * @param leaveOutOfDns takes the id of a load balancer, and for how long
+ * @param cluster provides the cluster view, which includes backends. Not called before startup
+ * @param leaveOutOfDns removes the load balancer with the given ID from DNS for the given duration
  * @param divideChecks see {@link io.scrimplb.app.routing.health.SharedHealthChecks#follow}
  */
 public record OrchestratorContext(
@@ -33,13 +33,14 @@ public record OrchestratorContext(
         Consumer<ClusterEvent> events,
         Credentials credentials) {
 
-    /** How new machines get into the cluster. */
+    /** Issues the credentials with which new machines join the cluster. */
     @FunctionalInterface
     public interface Credentials {
         /**
-         * An invitation for a load balancer, or a join token for a backend; empty in a cluster without a secret. Blocks for some seconds.
+         * Issues an invitation for a load balancer or a join token for a backend. Returns empty if the cluster has no
+         * secret. May block for several seconds.
          *
-         * @param ttl how long it can be used
+         * @param ttl how long the credential is valid
          */
         Optional<String> issue(String machine, Role role, Claims claims, Duration ttl);
     }

@@ -1,5 +1,6 @@
 /**
- * What the orchestrator uses of its load balancer. A package of its own, so that creating it loads no orchestrator.
+ * The load balancer services that the orchestrator depends on. This is a separate package so that creating the context
+ * does not load any orchestrator classes.
  */
 @NullMarked
 package io.scrimplb.app.fleet.orchestrator.context;

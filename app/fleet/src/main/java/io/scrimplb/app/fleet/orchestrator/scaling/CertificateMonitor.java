@@ -26,21 +26,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the certificates that the load balancers of a share really show to clients. It asks each one for its names, and connects once for
- * each name. Not thread-safe.
+ * Checks the TLS certificates that load balancers present to clients. Each orchestrator checks its own share of the
+ * load balancers. It asks each one for its host names, and then connects once per name. Not thread-safe.
  */
 final class CertificateMonitor {
     static final long PERIOD_MILLIS = 60_000;
 
-    /** A message may be lost, and a load balancer does not answer before it is ready. */
+    /**
+     * How long to wait before asking a load balancer again for the host names that it serves. Retries are needed
+     * because messages may be lost, and a load balancer does not respond until it is ready.
+     */
     static final long ASK_AGAIN_MILLIS = 5_000;
 
     private static final Logger log = LoggerFactory.getLogger(CertificateMonitor.class);
 
-    /** Faults in one message. */
+    /** Maximum number of faults listed in one message. */
     private static final int MAX_LISTED = 3;
 
-    /** Gets the certificate that a server shows for a name. Blocks. */
+    /** Fetches the certificate that a server presents for a host name. Blocks. */
     interface Probe {
         X509Certificate shown(InetSocketAddress server, String name) throws IOException;
     }
@@ -68,9 +71,9 @@ final class CertificateMonitor {
     private final Map<String, Target> targets = new HashMap<>();
 
     /**
-     * @param ask asks the load balancer with this id for its names
+     * @param ask requests the host names from the load balancer with the given ID
      * @param blocking runs the probes
-     * @param owner the thread that calls this object
+     * @param owner the executor to which this object is confined
      */
     CertificateMonitor(Consumer<String> ask, Probe probe, Executor blocking, Executor owner) {
         this.ask = ask;
@@ -79,7 +82,12 @@ final class CertificateMonitor {
         this.owner = owner;
     }
 
-    /** Asks those that are new in the share, or due. Forgets what it found at those that have left it. */
+    /**
+     * Requests the host names from each load balancer that is new or whose certificate scan is due.
+     *
+     * @param share the members that this orchestrator is responsible for monitoring. Scan results for other load
+     *     balancers are discarded
+     */
     void poll(List<Member> share, long now) {
         targets.keySet().retainAll(share.stream().map(Member::id).collect(Collectors.toSet()));
         for (Member member : share) {
@@ -94,7 +102,7 @@ final class CertificateMonitor {
         }
     }
 
-    /** Probes the names that a load balancer has sent in response. */
+    /** Starts checking the certificates for the host names that a load balancer has reported. */
     void receive(String id, List<ServedName> names, long now) {
         Target target = targets.get(id);
         if (target == null || !target.asked) {
@@ -111,7 +119,8 @@ final class CertificateMonitor {
                 if (scan.complete() || !scan.faults().isEmpty()) {
                     target.faults = scan.faults();
                 }
-                // Once: a second failure is hardly chance.
+                // Retry an incomplete scan after a short delay, but only once. A second failure is unlikely to be
+                // transient, so further retries use the normal interval.
                 if (!scan.complete() && !target.failed) {
                     target.due = now + ASK_AGAIN_MILLIS;
                 }
@@ -124,13 +133,14 @@ final class CertificateMonitor {
         List<String> faults = new ArrayList<>();
         Set<Integer> failed = new HashSet<>();
         for (ServedName name : names) {
-            // Otherwise a firewall would cost the time limit for each name.
+            // Skip ports that have already failed, or a firewall would cause one timeout per name.
             if (!failed.contains(name.port()) && !Thread.currentThread().isInterrupted()) {
                 try {
                     X509Certificate leaf = probe.shown(new InetSocketAddress(host, name.port()), name.example());
                     fault(leaf, name.host()).ifPresent(fault -> faults.add(name + ": " + fault));
                 } catch (IOException | RuntimeException e) {
-                    // No problem of its own: a firewall may well admit clients and not the orchestrator.
+                    // Do not alert the operator about a failed connection. A firewall may block the orchestrator while
+                    // still admitting clients.
                     failed.add(name.port());
                     log.debug("no certificate for {} from {}: {}", name, host, e.toString());
                 }
@@ -145,7 +155,7 @@ final class CertificateMonitor {
                 : Optional.of("The certificate is for other names.");
     }
 
-    /** What the last scans found; one problem for each load balancer with a fault. */
+    /** Returns one problem for each load balancer that presented an invalid certificate in its latest scan. */
     List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
         for (Target target : targets.values()) {

@@ -16,8 +16,11 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps the master's lease and the ledger in one row of PostgreSQL. A write names its term and the version before, so a master that has lost
- * the lease changes nothing, whatever its clock says. Thread-safe.
+ * Stores the ledger (the list of ordered machines) in a PostgreSQL row. Thread-safe.
+ *
+ * <p>The same row holds the lease that makes one orchestrator the master. On every write, the database checks the
+ * lease's holder and term, and the ledger's version. A former master therefore cannot change anything, even if its
+ * clock is wrong.
  */
 final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
     private static final int SCHEMA_VERSION = 2;
@@ -53,7 +56,10 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
         this.self = self;
     }
 
-    /** Writes what is proposed, and takes or renews the lease if this is the master. Blocks. Call it at each heartbeat, on one thread. */
+    /**
+     * If this member is the master, writes any proposed ledger and acquires or renews the lease. Blocks. Must be called
+     * at each heartbeat, from a single thread.
+     */
     void renew(boolean master) {
         Optional<Ledger> writing;
         synchronized (this) {

@@ -10,22 +10,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the limits and rules of a group ask for at one moment.
+ * The scaling action that a group's limits and rules currently call for.
  *
- * @param reason for people
+ * @param reason a human-readable explanation
  */
 record Demand(Kind kind, String reason) {
     enum Kind {
-        /** Below the minimum. */
+        /** The group has fewer machines than its minimum. */
         REPLACE,
         MORE,
         FEWER,
         SAME,
-        /** A figure is missing, so nothing may be removed. */
+        /** A measurement is missing, so no machine may be removed. */
         UNKNOWN
     }
 
-    /** @param present the members of the group that are not on their way out */
+    /** @param present the group's members, excluding members that are being removed */
     static Demand of(Group group, List<Member> present, LoadSnapshot snapshot) {
         if (present.size() < group.min()) {
             return new Demand(Kind.REPLACE, "the machine count is " + present.size() + ", and min is " + group.min());
@@ -65,7 +65,10 @@ record Demand(Kind kind, String reason) {
         return new Demand(spare ? Kind.FEWER : Kind.SAME, String.join("; ", values));
     }
 
-    /** Whether the others would ask for the machine again, once they have its load. Known only for what they divide among them. */
+    /**
+     * Returns whether removing a machine would push the remaining machines above the scale-up threshold. Returns false
+     * for latency, memory and custom queries, whose values cannot be predicted from the number of machines.
+     */
     private static boolean wouldReturn(Rule rule, double value, int serving) {
         boolean divided = rule.metric()
                 .filter(metric -> metric != Metric.P99 && metric != Metric.MEMORY)

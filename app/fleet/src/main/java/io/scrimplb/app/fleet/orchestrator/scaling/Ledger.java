@@ -14,12 +14,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What one master leaves to the next. It has no times, because clocks differ: a new master starts all waits again.
+ * The orchestrator's persistent state, which is passed from one master to the next. Only machines listed here are ever
+ * removed.
  *
- * @param machines all that the orchestrator has ordered and not forgotten, the oldest first. It removes no others. A
- *     document without this list is refused, because to take it for an empty ledger would lose machines
- * @param failures orders in a row that came to nothing, by group
- * @param balancers the load balancers that the master knows, as {@code name@address}
+ * <p>The ledger has no timestamps, because the masters' clocks may differ. A new master restarts all timers instead.
+ *
+ * @param machines the ordered machines that are still tracked, oldest first. Required in JSON, so that a damaged ledger
+ *     is not mistaken for an empty one
+ * @param failures the number of consecutive failed orders per group
+ * @param balancers the load balancers known to the master, as {@code name@address}
  */
 record Ledger(
         @JsonUnwrapped Version version,
@@ -28,12 +31,15 @@ record Ledger(
         Set<String> balancers) {
     static final Ledger EMPTY = new Ledger(new Version(0, 0), List.of(), Map.of(), Set.of());
 
-    /** With {@link #MAX_BALANCERS}, so that a ledger fits in a message: 250 times 130 characters, and 200 times 120. */
+    /**
+     * This limit and {@link #MAX_BALANCERS} ensure that a ledger fits in one message. A machine takes 130 characters,
+     * and a load balancer takes 120.
+     */
     static final int MAX_MACHINES = 250;
 
     static final int MAX_BALANCERS = 200;
 
-    /** @param term of the master that wrote it */
+    /** @param term the term of the master that wrote this version */
     record Version(
             @JsonInclude(NON_DEFAULT) long term,
             @JsonInclude(NON_DEFAULT) long serial) {
@@ -42,7 +48,7 @@ record Ledger(
         }
     }
 
-    /** @param name unique; also its host name */
+    /** @param name the machine's unique name, which is also its host name */
     record Machine(String name, String group, State state) {
         Machine {
             if (!MachineOrder.isName(name)) {
@@ -52,16 +58,22 @@ record Ledger(
     }
 
     enum State {
-        /** The provider may or may not have been called. It is never called for this machine again. */
+        /**
+         * The orchestrator has decided to create the machine. The create request may or may not have reached the
+         * provider, and is never sent again.
+         */
         ORDERED,
         RUNNING,
-        /** Gets no new clients. */
+        /** The machine receives no new clients. */
         DRAINING,
-        /** Is told to stop. */
+        /** The member on the machine is being told to stop. */
         STOPPING,
-        /** The provider is called until it succeeds. */
+        /** The removal request is retried until the provider confirms it. */
         REMOVING,
-        /** The provider is called once more, later, in case that an order was still on its way. */
+        /**
+         * The provider has confirmed that the machine is gone. The removal is repeated later, in case a delayed create
+         * request has brought the machine into existence after all.
+         */
         REMOVED
     }
 
@@ -78,12 +90,12 @@ record Ledger(
         return machines.stream().filter(each -> each.group().equals(group)).toList();
     }
 
-    /** The same content as the next version. */
+    /** Returns a copy with the next version number and the given term. */
     Ledger next(long term) {
         return new Ledger(new Version(term, version.serial() + 1), machines, failures, balancers);
     }
 
-    /** Adds a machine, or changes its state. */
+    /** Returns a copy in which the machine has the given state, adding the machine if necessary. */
     Ledger with(Machine machine, State state) {
         Map<String, Machine> all = new LinkedHashMap<>();
         machines.forEach(each -> all.put(each.name(), each));
@@ -91,7 +103,7 @@ record Ledger(
         return new Ledger(version, List.copyOf(all.values()), failures, balancers);
     }
 
-    /** Adds the machines that only the other ledger has. */
+    /** Returns a copy that also contains the machines found only in {@code other}. */
     Ledger withMachinesOf(Ledger other) {
         Map<String, Machine> all = new LinkedHashMap<>();
         machines.forEach(each -> all.put(each.name(), each));

@@ -5,7 +5,7 @@ import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;
 import io.scrimplb.seed.io.JsonBinding;
 import java.io.IOException;
 
-/** Keeps the ledger, or a copy of it, over restarts. Not thread-safe. */
+/** Persists the ledger, or a replica of it, across restarts. Not thread-safe. */
 final class LedgerFile implements PrimaryLedgerStore.Disk {
     private static final String NAME = "orchestrator.json";
 

@@ -3,14 +3,26 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 import io.scrimplb.app.core.process.Problem;
 import java.util.Optional;
 
-/** Keeps the ledger so that only one master at a time changes it, and no successor repeats an order. Never blocks. */
+/**
+ * Stores the ledger, which lists the machines that the orchestrator has ordered. Ensures that only one master
+ * orchestrator at a time can change the ledger, and that a new master never orders the same machine again. Never
+ * blocks.
+ */
 interface LedgerStore {
-    /** The ledger, if this process may change it and its last proposal is safe. The term of its version is the fencing term. */
+    /**
+     * Returns the ledger, provided that this process may change it and that the last {@code propose} call has been
+     * stored durably. The ledger's version contains a term number, which is the fencing token for provider calls.
+     */
     Optional<Ledger> held();
 
-    /** Begins to write the version after the one that is {@link #held}. It has succeeded when it is held in turn. */
+    /**
+     * Starts writing the next version of the ledger. The write has succeeded once {@link #held} returns that version.
+     */
     void propose(Ledger next);
 
-    /** Why a master may not act; empty if it may, or only waits for a write. */
+    /**
+     * Returns the reason why the master orchestrator cannot add or remove machines. Returns empty if it can, or if it
+     * is only waiting for a ledger write to finish.
+     */
     Optional<Problem> obstacle();
 }

@@ -14,10 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Watches the members in this orchestrator's share and reports to the master; on the master, collects the reports. Not thread-safe. */
+/**
+ * Polls the load of the members assigned to this orchestrator and reports it to the master. On the master, it also
+ * collects all reports. Not thread-safe.
+ */
 final class LoadCollector {
 
-    /** An older report is not used. */
+    /** Reports older than this are discarded. */
     private static final long STALE_MILLIS = 5_000;
 
     private record Sample(LoadReport report, long at) {}
@@ -43,7 +46,12 @@ final class LoadCollector {
                 .toList();
     }
 
-    /** Requests the load of each load balancer of the share. Backends report their load without being asked. */
+    /**
+     * Collects the current load of the given members. Load balancers are sent a request. Backends need no request,
+     * because they report their load on their own.
+     *
+     * @param share the members that this orchestrator is responsible for monitoring
+     */
     void poll(List<Member> share, String self, Worker worker) {
 
         for (Member member : share) {
@@ -66,7 +74,10 @@ final class LoadCollector {
         }
     }
 
-    /** Passes on the new reports. Without a master they are dropped, because they would be old when there is one. */
+    /**
+     * Forwards new reports to the master. If there is no master, they are dropped because they would be stale by the
+     * time a master is chosen.
+     */
     void report(Optional<String> master, String self, long now) {
         Map<String, LoadReport> reports = Map.copyOf(unreported);
         unreported.clear();
@@ -83,7 +94,10 @@ final class LoadCollector {
         reports.forEach((id, report) -> reported.put(id, new Sample(report, now)));
     }
 
-    /** Finds out who offers the applications. Every load balancer knows the results of their health checks. */
+    /**
+     * Determines which backends offer the scaled applications and whether they are healthy. Every load balancer has
+     * this information locally.
+     */
     void refreshOffers() {
         if (applications.isEmpty()) {
             return;

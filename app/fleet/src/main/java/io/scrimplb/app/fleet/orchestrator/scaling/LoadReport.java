@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The load and the readiness of a member.
+ * The load and readiness of a member.
  *
- * @param capacity whether clients are sent to it at all; false for a member that only answers DNS or orchestrates
- * @param figures by {@link #key}; finite and not negative. What is not known is missing
+ * @param capacity whether the member serves clients; false if it only answers DNS queries or orchestrates
+ * @param figures finite, non-negative measurements, keyed by {@link #key}. Unknown values are omitted
  */
 record LoadReport(boolean capacity, boolean ready, Map<String, Double> figures) {
     LoadReport {
@@ -18,7 +18,7 @@ record LoadReport(boolean capacity, boolean ready, Map<String, Double> figures) 
         figures.values().removeIf(value -> !Double.isFinite(value) || value < 0);
     }
 
-    /** @param application empty for a figure of the whole member */
+    /** @param application the application name, or empty for a measurement of the whole member */
     static String key(String application, Metric metric) {
         return application + "/" + metric.label();
     }

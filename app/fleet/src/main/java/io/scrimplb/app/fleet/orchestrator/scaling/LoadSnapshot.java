@@ -15,12 +15,12 @@ import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
 /**
- * The members and their load, as the master sees them at one moment.
+ * The master's snapshot of the members and their load.
  *
- * @param members that are in the cluster and not suspected
- * @param reports the fresh ones, by id of the member
- * @param offers for each application, the ids of its backends and whether they are fit for requests
- * @param answers the fresh values from Prometheus, by query
+ * @param members the cluster members that are not suspected
+ * @param reports recent load reports, keyed by member ID
+ * @param offers for each application, the IDs of its backends and whether they can serve requests
+ * @param answers recent Prometheus results, keyed by query
  */
 record LoadSnapshot(
         List<Member> members,
@@ -28,7 +28,7 @@ record LoadSnapshot(
         Map<String, Map<String, Boolean>> offers,
         Map<String, Double> answers) {
 
-    /** The load balancers, as the {@link Ledger} names them. */
+    /** Returns the load balancer names in the format used by the {@link Ledger}. */
     Set<String> balancers() {
         return loadBalancers()
                 .map(member -> member.name() + "@" + AddressText.of(member.address()))
@@ -39,7 +39,10 @@ record LoadSnapshot(
         return members.stream().filter(member -> member.role() == Role.LOAD_BALANCER);
     }
 
-    /** The members of a group. A load balancer without a report is one, so that missing figures buy nothing. */
+    /**
+     * Returns the members of a scaling group. A load balancer that has sent no load report is included. Otherwise, a
+     * missing report would make the group look too small and cause a new machine to be ordered.
+     */
     List<Member> membersOf(Group group) {
         if (group.application().isPresent()) {
             return members.stream()
@@ -66,22 +69,24 @@ record LoadSnapshot(
     }
 
     /**
-     * @param number what is missing counts as 0, so that it buys nothing
-     * @param complete whether no member's figure is missing
+     * @param number the aggregated value. Missing measurements count as 0, so that they never cause a machine to be
+     *     ordered
+     * @param complete whether all members have reported a measurement
      */
     record Value(double number, boolean complete) {}
 
     /**
-     * The value of a rule; empty if nothing is known.
+     * Returns the current value for a rule, or empty if there is no data.
      *
-     * @param serving the members of the group that take clients
+     * @param serving the group's members that are serving clients
      */
     Optional<Value> value(Rule rule, Group group, List<Member> serving) {
         if (rule.metric().isEmpty()) {
             return rule.query().map(answers::get).map(number -> new Value(number, true));
         }
         Metric metric = rule.metric().get();
-        // Only the load balancers know the traffic of an application, each its own part.
+        // For an application's traffic metrics, combine the reports of all load balancers, since each sees only part of
+        // the traffic. CPU and memory figures come from the application's own machines.
         boolean parts = group.application().isPresent() && metric != Metric.CPU && metric != Metric.MEMORY;
         String key = LoadReport.key(parts ? group.application().orElseThrow() : "", metric);
         List<Member> sources = parts ? loadBalancers().toList() : serving;
@@ -92,7 +97,8 @@ record LoadSnapshot(
         if (known.length == 0 || serving.isEmpty()) {
             return Optional.empty();
         }
-        // A load balancer that does not answer may serve, and may be the busiest.
+        // Count the load balancers that have sent no load report, and mark the result as incomplete if there are any.
+        // They may still be serving clients, and may even be the busiest.
         long silent = group.application().isPresent()
                 ? 0
                 : loadBalancers().filter(member -> report(member).isEmpty()).count();

@@ -31,8 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One orchestrator, master or worker. It gives the parts that decide their time, messages, disk and threads. One thread does all that decides;
- * the database, Prometheus, the providers and the certificates have others, so that they hold up no heartbeat. Thread-safe.
+ * Runs an orchestrator as master or worker, connecting the decision logic to the clock, messaging, disk and threads.
+ * All decisions are made on one thread. Database access, Prometheus queries, provider calls and certificate checks use
+ * separate threads, so that they cannot delay heartbeats. Thread-safe.
  */
 public final class Orchestrator implements AutoCloseable {
 
@@ -42,7 +43,10 @@ public final class Orchestrator implements AutoCloseable {
     private static final Duration QUERY_INTERVAL = Duration.ofSeconds(2);
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
-    /** Renewed every second. Long enough for a change of master. */
+    /**
+     * Duration of the DNS exclusion for a retiring load balancer. It is renewed every second, and is long enough to
+     * survive a change of master.
+     */
     private static final Duration OUT_OF_DNS = Duration.ofMinutes(1);
 
     private final long startedNanos = System.nanoTime();
@@ -53,7 +57,7 @@ public final class Orchestrator implements AutoCloseable {
     private final String self;
     private final OrchestratorRoles roles = new OrchestratorRoles(now());
 
-    /** Exactly one of the two stores is present. */
+    /** The file-based ledger store. Exactly one of {@code local} and {@code database} is present. */
     private final Optional<PrimaryLedgerStore> local;
 
     private final Optional<DatabaseLedgerStore> database;
@@ -72,9 +76,9 @@ public final class Orchestrator implements AutoCloseable {
     private volatile boolean master;
 
     /**
-     * @param all has the key {@code orchestrator}
-     * @param self the id of this member. With another id, it takes no part
-     * @throws IOException if its file in the state directory cannot be read; the message is one line
+     * @param all the configuration, which must have an {@code orchestrator} section
+     * @param self this member's ID. The orchestrator becomes inactive if the ID changes
+     * @throws IOException if the ledger file in the state directory cannot be read; the message is one line
      */
     public Orchestrator(ScrimpConfig all, String self, OrchestratorContext context, OrchestratorAgent agent)
             throws IOException {
@@ -155,7 +159,7 @@ public final class Orchestrator implements AutoCloseable {
         boolean fresh = roles.isMaster() && !master;
         master = roles.isMaster();
         Set<String> orchestrators = roles.orchestrators();
-        // Load balancers that have not shown to be orchestrators get fewer heartbeats.
+        // Send heartbeats less often to load balancers that are not known to run an orchestrator.
         topics.heartbeats.send(
                 peers.otherIds().stream()
                         .filter(id -> round || !roles.isSettled() || orchestrators.contains(id))
@@ -178,7 +182,10 @@ public final class Orchestrator implements AutoCloseable {
         }
     }
 
-    /** Otherwise it would keep the lease in the database, and go on saying that it is the master. */
+    /**
+     * Gives up the master and worker roles, so that this member stops renewing the database lease and reporting itself
+     * as master.
+     */
     private void withdraw() {
         master = false;
         status.withdraw();
@@ -222,13 +229,17 @@ public final class Orchestrator implements AutoCloseable {
                 worker.execute(() -> controller.finished(outcome));
             });
         });
-        // A load balancer that was removed on purpose must not make changes provisional, or keep a drain from ending.
+        // When scaling down removes a load balancer, take it off the list of known load balancers. The cluster would
+        // otherwise keep waiting for it to confirm configuration changes and drains.
         controller.ledger().machines().stream()
                 .filter(machine -> machine.state().compareTo(State.REMOVING) >= 0 && !config.dryRun())
                 .forEach(machine -> context.roster().forget(machine.name()));
     }
 
-    /** Takes clients away from the machines that are on their way out. Repeated, because messages may be lost. */
+    /**
+     * Tells the cluster to move clients away from the machines that are being removed. This method is called
+     * repeatedly, in case one of its messages is lost.
+     */
     private void retire(ClusterView view) {
         Map<String, State> states = new HashMap<>();
         controller.ledger().machines().forEach(machine -> states.put(machine.name(), machine.state()));
@@ -287,7 +298,7 @@ public final class Orchestrator implements AutoCloseable {
                 roles.primaries().stream().map(peers.displayNames()::get).collect(Collectors.joining(" and ")));
     }
 
-    /** The JSON of {@code /api/v1/orchestrator}; at most a second old. */
+    /** Returns the JSON response for {@code /api/v1/orchestrator}, which is at most a second old. */
     public String status() {
         return status.status();
     }
@@ -300,7 +311,11 @@ public final class Orchestrator implements AutoCloseable {
         return status.figures();
     }
 
-    /** Stops waiting for load balancers and orders that are away. Returns false, and does nothing, unless this is the master. */
+    /**
+     * Tells the master orchestrator to stop waiting for unreachable load balancers. It also stops waiting for any
+     * machines that an earlier master may have ordered. Does nothing and returns false if this member is not the
+     * master.
+     */
     public boolean forgetAbsent() {
         boolean leads = master;
         if (leads) {
@@ -312,10 +327,14 @@ public final class Orchestrator implements AutoCloseable {
         return leads;
     }
 
-    /** Does not wait for a call of a provider, and does not interrupt it. The next master finds the machine in the ledger. */
+    /**
+     * Stops the orchestrator without waiting for or interrupting a running provider call. The next master will find the
+     * affected machine in the ledger.
+     */
     @Override
     public void close() {
-        // A heartbeat that is under way would undo the withdrawal.
+        // Stop the worker first, because a heartbeat that runs after withdraw() could make this member the master
+        // again.
         worker.close(CLOSE_LIMIT);
         withdraw();
         List.of(probeWorker, databaseWorker, queryWorker).forEach(Worker::close);

@@ -22,13 +22,16 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The part of every load balancer, with or without the key {@code orchestrator}: it reports load and names, and drains. Thread-safe. */
+/**
+ * Responds to orchestrator requests by reporting load and host names and by draining machines. Runs on any load
+ * balancer, even without an {@code orchestrator} section. Thread-safe.
+ */
 public final class OrchestratorAgent {
 
     private static final Logger log = LoggerFactory.getLogger(OrchestratorAgent.class);
     private static final int MAX_APPLICATIONS = 20;
 
-    /** Rates over a shorter time are mostly chance. */
+    /** Minimum sampling period. Rates measured over a shorter time are mostly noise. */
     private static final long MIN_PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final HostLoadMeter meter = new HostLoadMeter();
@@ -44,7 +47,7 @@ public final class OrchestratorAgent {
 
     /**
      * @param capacity whether clients are sent to this load balancer
-     * @param stop begins to stop the process as the signal TERM does; must not block
+     * @param stop initiates the same shutdown as SIGTERM; must not block
      */
     public OrchestratorAgent(
             OrchestratorContext context,
@@ -60,7 +63,7 @@ public final class OrchestratorAgent {
         this.bytes = bytes();
     }
 
-    /** Answers the orchestrators on a worker, until that closes. */
+    /** Starts handling orchestrator requests on the given worker, until the worker is closed. */
     public void start(Executor worker) {
         Peers peers = context.peers();
         peers.answer(
@@ -76,12 +79,18 @@ public final class OrchestratorAgent {
         new OrchestratorTopics(peers).retirements.subscribe(worker, (from, ids) -> retire(ids));
     }
 
-    /** Empty unless this load balancer is ready, because it may still wait for its certificates. */
+    /**
+     * Returns the served host names. Returns empty if this load balancer is not ready, because it may still be waiting
+     * for certificates.
+     */
     Optional<List<ServedName>> names() {
         return ready.getAsBoolean() ? Optional.of(ServedName.of(context.status().get())) : Optional.empty();
     }
 
-    /** Sends no more requests to these backends, and stops if this member is among the ids. Only for machines of the orchestrator. */
+    /**
+     * Stops sending requests to the listed backends, and shuts down this process if it is listed itself. Only machines
+     * created by the orchestrator are affected.
+     */
     synchronized void retire(List<String> ids) {
         ClusterView view = context.cluster().get().view();
         for (Member member : view.members()) {
@@ -106,7 +115,8 @@ public final class OrchestratorAgent {
             figures.put(LoadReport.key(name, Metric.CONNECTIONS), (double) load.inFlight());
             figures.put(LoadReport.key(name, Metric.P99), 1e3 * load.p99Seconds());
         });
-        // Idle connections of clients count for a load balancer, but not for an application.
+        // The connection count of the whole load balancer includes idle client connections, unlike the per-application
+        // counts above.
         long connections = traffic.listeners().stream()
                 .mapToLong(ListenerCounters::connections)
                 .sum();

@@ -9,11 +9,11 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * An orchestrator at one moment.
+ * A snapshot of an orchestrator's metrics.
  *
- * @param term that actuators get; 0 unless it is a master that has acted
- * @param groups by name; empty unless it is the master
- * @param decisions how many it has told, by the kind of their event
+ * @param term the fencing term passed to actuators; 0 unless this is a master that has acted
+ * @param groups machine counts keyed by group name; empty unless this is the master
+ * @param decisions the number of reported decisions, keyed by event kind
  */
 public record OrchestratorFigures(
         boolean master, long term, Map<String, Machines> groups, Map<String, Long> decisions) {
@@ -32,10 +32,13 @@ public record OrchestratorFigures(
             "scrimp_orchestrator_machines_present",
             "Machines of a group that are in the cluster and not being removed. Only on the master.");
 
-    /** @param present without those that are on their way out */
+    /** @param present the number of machines, excluding machines that are being removed */
     public record Machines(int wanted, int present) {}
 
-    /** Shown from the start. Otherwise, Prometheus does not see the first decision of each kind as an increase. */
+    /**
+     * The kinds of scaling decision. Each has a counter that is exported as 0 from startup. If a counter first appeared
+     * with the value 1, Prometheus would not count that as an increase.
+     */
     private static final List<String> DECISIONS = List.of(
             "machine-ordered",
             "machine-joined",
@@ -46,7 +49,10 @@ public record OrchestratorFigures(
             "scaling-limited",
             "scaling-dry-run");
 
-    /** Adds the meters of an orchestrator. Only the master has series for machines, so that a sum over the cluster counts each one once. */
+    /**
+     * Registers the orchestrator's metrics. Only the master exports machine counts, so that a sum over the cluster
+     * counts each machine once.
+     */
     public static void register(Metrics metrics, Supplier<OrchestratorFigures> source) {
         metrics.gauge(ORCHESTRATOR_MASTER, () -> source.get().master() ? 1 : 0);
         metrics.gauge(ORCHESTRATOR_TERM, () -> source.get().term());

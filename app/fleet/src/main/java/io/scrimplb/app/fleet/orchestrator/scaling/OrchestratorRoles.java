@@ -11,21 +11,30 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Derives the master and the workers from the cluster's view. The workers are the load balancers whose orchestrator sends heartbeats,
- * and the master is the oldest one of the first {@link Rank}. Each side of a partition has a master; a {@link LedgerStore} decides
- * whether it may act. Not thread-safe.
+ * Derives the master and the workers from the cluster view. The workers are the load balancers that send orchestrator
+ * heartbeats, and the master is the oldest worker with the highest {@link Rank}. During a partition, each side has a
+ * master, and a {@link LedgerStore} decides whether it may act. Not thread-safe.
  */
 final class OrchestratorRoles {
     static final long BEAT_MILLIS = 250;
 
-    /** Six heartbeats. The view alone needs up to 4 s to drop a member that hangs, and longer in a large cluster. */
+    /**
+     * An orchestrator is considered dead after six missed heartbeats. The cluster view takes up to 4 s to drop a hung
+     * member, or longer in a large cluster.
+     */
     private static final long SILENCE_MILLIS = 1_500;
 
-    /** The order in which orchestrators become the master. */
+    /** An orchestrator's priority for becoming the master, from highest to lowest. */
     enum Rank {
-        /** The primary, when it writes the ledger. */
+        /**
+         * The orchestrator that is configured as {@code primary}, once it has started writing the ledger of ordered
+         * machines.
+         */
         WRITER,
-        /** The primary, until then. */
+        /**
+         * The orchestrator that is configured as {@code primary}, before it has started writing the ledger of ordered
+         * machines.
+         */
         PRIMARY,
         OTHER
     }
@@ -49,7 +58,7 @@ final class OrchestratorRoles {
         heard.put(from, new Heard(rank, now));
     }
 
-    /** Call it before each round of heartbeats. */
+    /** Recomputes the master and the workers. Call this before each round of heartbeats. */
     void tick(PeerView view, Rank own, long now) {
         if (now - ticked > SILENCE_MILLIS || !others.containsAll(view.otherIds())) {
             listenUntil = now + SILENCE_MILLIS;
@@ -75,7 +84,10 @@ final class OrchestratorRoles {
                 .map(Heard::rank);
     }
 
-    /** False for a moment after the start, a pause or the arrival of a load balancer: an orchestrator may not have been heard yet. */
+    /**
+     * Returns whether all orchestrators have had time to send a heartbeat. This is briefly false after startup, after a
+     * pause and when a load balancer joins.
+     */
     boolean isSettled() {
         return ticked >= listenUntil;
     }
@@ -84,29 +96,35 @@ final class OrchestratorRoles {
         return master.equals(Optional.of(self));
     }
 
-    /** Empty while this member would become the master, but is not {@link #isSettled settled}. */
+    /**
+     * Returns the ID of the master orchestrator. Returns empty if this member would be the master but is still waiting
+     * for the other orchestrators' heartbeats; see {@link #isSettled}.
+     */
     Optional<String> master() {
         return master;
     }
 
-    /** The members of the view that have ever sent a heartbeat. */
+    /** Returns the IDs of the current members that have ever sent an orchestrator heartbeat. */
     Set<String> orchestrators() {
         return Set.copyOf(heard.keySet());
     }
 
-    /** Who has a share, including the master. Empty without a master. */
+    /**
+     * Returns the IDs of the orchestrators that share the work, including the master. Returns an empty list if there is
+     * no master.
+     */
     List<String> workers() {
         return master.isPresent() ? workers : List.of();
     }
 
-    /** The workers that take themselves for the primary. More than one is a mistake in the configuration. */
+    /** Returns the workers that consider themselves the primary. More than one indicates a configuration error. */
     List<String> primaries() {
         return workers.stream()
                 .filter(id -> !rank(id).equals(Optional.of(Rank.OTHER)))
                 .toList();
     }
 
-    /** Whether a piece of work falls to this member. */
+    /** Returns whether the given work item is assigned to this member. */
     boolean owns(String work) {
         return master.isPresent() && CheckShard.owner(work, workers).equals(self);
     }

@@ -21,9 +21,15 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/** What an orchestrator shows of itself: its status, problems and metrics. Its thread writes, any thread reads. */
+/**
+ * Publishes an orchestrator's status, problems and metrics. Only the orchestrator's thread updates them, but any thread
+ * may read them.
+ */
 final class OrchestratorStatus {
-    /** An obstacle that ends sooner is part of an ordinary change of master. */
+    /**
+     * How long a problem must last before it is reported. Brief problems are normal while a new master orchestrator
+     * takes over.
+     */
     private static final Duration GRACE = Duration.ofSeconds(5);
 
     private static final Published IDLE =
@@ -67,7 +73,7 @@ final class OrchestratorStatus {
 
     private record GroupStatus(String name, Demand.Kind wants, String reason) {}
 
-    /** What only a master has. */
+    /** The state that exists only on the master. */
     record Leading(ScalingController controller, LoadSnapshot snapshot) {}
 
     OrchestratorStatus(List<Group> groups) {
@@ -75,13 +81,13 @@ final class OrchestratorStatus {
         this.published = IDLE;
     }
 
-    /** The orchestrator takes no part now. */
+    /** Resets the status because the orchestrator is no longer participating. */
     void withdraw() {
 
         published = IDLE;
     }
 
-    /** @param kind of an event */
+    /** @param kind the event kind of the decision to count */
     void count(String kind) {
         decisions.merge(kind, 1L, Long::sum);
     }
@@ -104,7 +110,8 @@ final class OrchestratorStatus {
                         .toList(),
                 share.stream().map(Member::name).toList(),
                 leading.map(master -> MasterStatus.of(master.controller())));
-        // The grace period of a subject does not restart when its problem changes.
+        // Give each problem the start time of the previous problem about the same subject. Problems are shown only
+        // after a grace period, so one whose details kept changing would otherwise never be shown.
         Map<Subject, Instant> since = new HashMap<>();
         published.problems().forEach(problem -> since.put(problem.subject(), problem.since()));
         Map<String, Problem> problems = new TreeMap<>();
@@ -137,7 +144,9 @@ final class OrchestratorStatus {
         return machines;
     }
 
-    /** The rules ask for one step at a time. */
+    /**
+     * Returns the desired group size. The rules change the size by one machine at a time, within the group's limits.
+     */
     static int wanted(Group group, int present, Demand.Kind demand) {
         int step = switch (demand) {
             case MORE -> 1;
@@ -151,7 +160,7 @@ final class OrchestratorStatus {
         return published.status();
     }
 
-    /** Those that have lasted. */
+    /** Returns the problems that have lasted longer than the grace period. */
     List<Problem> problems() {
         Instant lasting = Instant.now().minus(GRACE);
         return published.problems().stream()

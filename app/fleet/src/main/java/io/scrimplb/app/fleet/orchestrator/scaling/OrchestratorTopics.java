@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /** The messages among orchestrators, and between an orchestrator and the {@link OrchestratorAgent}s. Thread-safe. */
 public final class OrchestratorTopics {
@@ -30,9 +29,9 @@ public final class OrchestratorTopics {
             json -> json.valueStream().map(JsonNode::asText).toList());
 
     /**
-     * Shows that a load balancer runs an orchestrator.
+     * Signals that the sender is running an orchestrator.
      *
-     * @param ledger the sender's; empty with a database
+     * @param ledger the sender's copy of the ledger; empty when a database is used
      */
     record Heartbeat(OrchestratorRoles.Rank rank, Optional<Ledger> ledger) {}
 
@@ -45,11 +44,17 @@ public final class OrchestratorTopics {
         }
     }
 
-    /** Not resent, because the orchestrator asks every second. */
+    /**
+     * Asks a load balancer for its load. An unanswered request is not resent, because the orchestrator sends a new one
+     * every second.
+     */
     static final Question<List<String>, LoadReport> LOAD =
             new Question<>(LOAD_REQUEST, STRINGS, Codec.of(LoadReport.class)).withResendInterval(Duration.ZERO);
 
-    /** Not resent, because the {@link CertificateMonitor} asks again. A load balancer does not answer until it is ready. */
+    /**
+     * Asks a load balancer for the host names that it serves. A load balancer does not answer until it is ready. An
+     * unanswered request is not resent, because the {@link CertificateMonitor} does its own retries.
+     */
     static final Question<String, ServedName.Listing> NAMES = new Question<>(
                     NAMES_REQUEST, Codec.TEXT, Codec.of(ServedName.Listing.class))
             .withResendInterval(Duration.ZERO);
@@ -57,7 +62,7 @@ public final class OrchestratorTopics {
     final Topic<List<String>> retirements;
     final Topic<Heartbeat> heartbeats;
 
-    /** From a worker to the master. */
+    /** Carries load reports from the workers to the master. */
     final Topic<Reports> reports;
 
     OrchestratorTopics(Peers peers) {

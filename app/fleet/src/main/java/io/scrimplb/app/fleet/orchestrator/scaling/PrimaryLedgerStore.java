@@ -9,20 +9,28 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps the ledger without a database: on the disk of the primary, the one member that the configuration names. Not thread-safe.
+ * Stores the ledger of ordered machines on the disk of the orchestrator that is configured as {@code primary}. Used
+ * when there is no database. Not thread-safe.
  *
- * <p>The other orchestrators keep copies, for which the primary never waits. So a copy may lack the last order. A primary that did not
- * write its ledger itself therefore waits until such an order has led to a member, or has failed. It adopts the machines of all copies.
- * That is always safe, because a machine in the ledger is never ordered again.
+ * <p>The other orchestrators keep replicas, which may lack the latest order. If one of them becomes the primary, it
+ * therefore waits before scaling, until any machine already ordered has had time to join.
+ *
+ * <p>A new primary also adds the machines from all other replicas to its ledger. This only records those machines; it
+ * never orders them again.
  */
 final class PrimaryLedgerStore implements LedgerStore {
-    /** @param writer whether this member wrote the ledger; otherwise it is a copy */
+    /**
+     * The ledger as saved on disk.
+     *
+     * @param writer true if this orchestrator maintained the ledger itself, false if it is a replica of another
+     *     orchestrator's ledger
+     */
     record Saved(Ledger ledger, boolean writer) {
         static final Saved NONE = new Saved(Ledger.EMPTY, false);
     }
 
     interface Disk {
-        /** Returns when it is on disk. */
+        /** Writes the ledger and blocks until it is on disk. */
         void write(Saved saved) throws IOException;
     }
 
@@ -36,7 +44,7 @@ final class PrimaryLedgerStore implements LedgerStore {
     private Saved saved;
     private Ledger ledger;
     private boolean writer;
-    /** Of this process; 0 until it writes. */
+    /** The fencing term of this process; 0 until it starts writing. */
     private long term;
 
     private long highestTerm;
@@ -45,8 +53,9 @@ final class PrimaryLedgerStore implements LedgerStore {
     private Optional<Problem> diskProblem = Optional.empty();
 
     /**
-     * @param name of this member
-     * @param epochMillis the lowest new term, so that terms also grow when all ledgers are lost
+     * @param name the name of this member
+     * @param epochMillis the wall clock. Each new master needs a higher term number than its predecessors, and deriving
+     *     it from the time ensures that even if all ledgers are lost
      */
     PrimaryLedgerStore(
             OrchestratorConfig config,
@@ -58,7 +67,8 @@ final class PrimaryLedgerStore implements LedgerStore {
         this.roles = roles;
         this.disk = disk;
         this.epochMillis = epochMillis;
-        // Only a dry run can do without a name. There, any master may decide.
+        // If no primary is configured, treat this orchestrator as the primary. The configuration allows that only in a
+        // dry run.
         this.primaryName = config.primary().orElse(name);
         this.primary = primaryName.equals(name);
         this.waitMillis = config.groups().stream()
@@ -76,12 +86,12 @@ final class PrimaryLedgerStore implements LedgerStore {
         return writer ? Rank.WRITER : primary ? Rank.PRIMARY : Rank.OTHER;
     }
 
-    /** What this member sends to the others. */
+    /** Returns the ledger to send to the other orchestrators. */
     Ledger copy() {
         return ledger;
     }
 
-    /** Takes the ledger of another orchestrator. */
+    /** Merges a ledger received from another orchestrator. */
     void receive(Rank sender, Ledger theirs) {
         highestTerm = Math.max(highestTerm, theirs.version().term());
         boolean sameTerm = theirs.version().term() == ledger.version().term();
@@ -91,17 +101,19 @@ final class PrimaryLedgerStore implements LedgerStore {
         } else if (sameTerm) {
             ledger = later ? theirs : ledger;
         } else if (sender == Rank.WRITER) {
-            // This copy stays until the writer has adopted its machines.
+            // Adopt the primary's ledger, unless it lacks a machine that the local replica has. That machine would
+            // otherwise be forgotten.
             ledger = theirs.withMachinesOf(ledger).equals(theirs) ? theirs : ledger;
         } else if (primary && roles.isMaster()) {
             ledger = later ? theirs.withMachinesOf(ledger) : ledger.withMachinesOf(theirs);
         }
     }
 
-    /** Call it after the tick of the roles. May block for a write. */
+    /** Updates the writer state and saves any changes, which may block. Call this after the roles have been updated. */
     void tick(long now) {
         if (!primary || !roles.isMaster()) {
-            // Of two writers that meet, only the master goes on.
+            // Give up the right to write the ledger once another orchestrator is the master. This leaves a single
+            // writer when two that were running separately discover each other.
             writer &= roles.master().isEmpty();
             term = 0;
             waitingSince = now;
@@ -130,7 +142,11 @@ final class PrimaryLedgerStore implements LedgerStore {
         }
     }
 
-    /** The operator knows that no earlier order is on its way. */
+    /**
+     * Lets the primary orchestrator start scaling at once, even if it has no ledger of its own. Normally it would first
+     * wait for any machines that its predecessor ordered. Call this when the operator has confirmed that no such
+     * machines exist.
+     */
     void skipWait() {
         skipWait = true;
     }

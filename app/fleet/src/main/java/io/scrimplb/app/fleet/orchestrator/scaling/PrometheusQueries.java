@@ -15,9 +15,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/** Asks Prometheus for the values of rules, by its HTTP API for instant queries. Thread-safe. */
+/** Evaluates the rules' queries with the Prometheus instant query API. Thread-safe. */
 final class PrometheusQueries {
-    /** An older answer is not used. */
+    /** Results older than this are ignored. */
     private static final long STALE_MILLIS = 15_000;
 
     private record Answer(double value, long at) {}
@@ -32,7 +32,7 @@ final class PrometheusQueries {
         this.queries = queries;
     }
 
-    /** Blocks for up to 10 s for each query. */
+    /** Runs all queries, blocking for up to 10 s on each. */
     void ask(LongSupplier clock) {
         Optional<Problem> failure = Optional.empty();
         for (String query : queries) {
@@ -63,7 +63,7 @@ final class PrometheusQueries {
         return value;
     }
 
-    /** The fresh values, by query. */
+    /** Returns the results that are not stale, keyed by query. */
     Map<String, Double> values(long now) {
         return answers.entrySet().stream()
                 .filter(entry -> now - entry.getValue().at() <= STALE_MILLIS)

@@ -17,9 +17,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Makes the calls that the {@link ScalingController} has decided on. Thread-safe. */
+/** Executes the provider calls that the {@link ScalingController} requests. Thread-safe. */
 final class Providers {
-    /** So many load balancers are named to a new machine. */
+    /** Maximum number of load balancer addresses passed to a new machine. */
     private static final int MAX_SEEDS = 5;
 
     private static final List<PortRange> ANY_PORT = List.of(new PortRange(1, 65_535));
@@ -29,7 +29,7 @@ final class Providers {
     private final OrchestratorContext.Credentials credentials;
     private final Path directory;
 
-    /** @param directory for the files of local processes */
+    /** @param directory where machines that run as local processes keep their state */
     Providers(
             OrchestratorConfig config,
             Optional<ClusterSecret> secret,
@@ -41,7 +41,7 @@ final class Providers {
         this.directory = directory;
     }
 
-    /** Blocks until the provider has answered, or its time is over. */
+    /** Calls the provider, and blocks until it responds or the call times out. */
     Scaler.Outcome call(Scaler.Call call, ClusterView view) {
         try {
             Group group = config.groups().stream()
@@ -67,14 +67,20 @@ final class Providers {
         }
     }
 
-    /** A command or a provider may quote what it was given or what it copies, and the quote may be cut. Viewers see the text. */
+    /**
+     * Masks secrets in an error message, which is visible to users with the viewer role. A command or provider may echo
+     * credentials, possibly in truncated form.
+     */
     private String withoutSecrets(String text) {
         return secret.map(key -> text.replace(key.reveal(), "***"))
                 .orElse(text)
                 .replaceAll("scrimp-(token|secret|api|invite)-[\\w-]*", "***");
     }
 
-    /** Never the cluster secret: a provider keeps what it is given. */
+    /**
+     * Issues the credential with which a new machine joins the cluster. The machine's startup script must not contain
+     * the cluster secret, because cloud providers store such scripts.
+     */
     private Optional<String> credential(String machine, Group group) {
         Role role = group.application().isPresent() ? Role.BACKEND : Role.LOAD_BALANCER;
         return credentials.issue(

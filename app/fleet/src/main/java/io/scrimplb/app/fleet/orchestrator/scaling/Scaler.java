@@ -22,24 +22,36 @@ import java.util.Queue;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/** Decides the next step for one group of machines, during one term. It orders one machine at a time. Not thread-safe. */
+/**
+ * Makes the scaling decisions for one group of machines, ordering one machine at a time. A new instance is created
+ * whenever a master orchestrator takes over. Not thread-safe.
+ */
 final class Scaler {
-    /** Between two attempts to remove a machine, and after the first order that came to nothing. */
+    /** Delay before retrying the removal of a machine. It is also the initial delay before retrying a failed order. */
     static final long RETRY_MILLIS = 60_000;
 
-    /** Each further failure doubles the wait, up to 64 minutes. */
+    /**
+     * Delay before ordering another machine after a failed order. Each consecutive failure doubles the delay, up to 64
+     * minutes.
+     */
     private static final Backoff ORDER_RETRY = Backoff.ofMillis(RETRY_MILLIS, 64 * RETRY_MILLIS);
 
-    /** If the master has not looked for so long, it cannot say what has lasted. */
+    /**
+     * If two observations are further apart than this, the master cannot tell whether a condition persisted between
+     * them.
+     */
     private static final long GAP_MILLIS = 5_000;
 
-    /** While the rules pause in asking for more, their time runs back so much faster. So it must be high for most of the time. */
+    /**
+     * How many seconds of high load are cancelled out by one second of normal load. A machine is ordered only when
+     * enough high-load time has built up, so occasional spikes never trigger an order.
+     */
     private static final int PAUSE_WEIGHT = 3;
 
-    /** A failed order is no longer a problem if no machine was wanted for so long. */
+    /** After this long without any need for a new machine, a failed order stops being reported. */
     private static final long UNWANTED_MILLIS = 3_600_000;
 
-    /** A call of the provider: to add the machine if it is {@code ORDERED}, else to remove it. */
+    /** A provider call. It creates the machine if its state is {@code ORDERED}, and removes it otherwise. */
     record Call(Machine machine, long term) {
         boolean adds() {
             return machine.state() == State.ORDERED;
@@ -47,28 +59,37 @@ final class Scaler {
     }
 
     /**
-     * How a call ended.
+     * The result of a provider call.
      *
-     * @param failure empty after a success
-     * @param refused whether it is certain that nothing was made
+     * @param failure the error message, or empty on success
+     * @param refused whether it is certain that no machine was created
      */
     record Outcome(Call call, Optional<String> failure, boolean refused) {}
 
-    /** The event is emitted and the call is made only when the ledger is safe. */
+    /**
+     * A scaling decision. The new ledger is stored durably first. Only then is the event emitted and the provider
+     * called.
+     */
     record Step(Ledger ledger, Optional<ClusterEvent> event, Optional<Call> call) {}
 
     private final Group group;
     private final Timing timing;
     private final boolean dryRun;
     private final RandomGenerator random;
-    /** When each machine was first seen in its state; if it is running, when it was last seen in the cluster. */
+    /**
+     * For a running machine, the time when it was last seen in the cluster. For any other machine, the time when it was
+     * first seen in its current state.
+     */
     private final Map<Machine, Long> since = new HashMap<>();
 
     private final Map<Machine, Long> removalTried = new HashMap<>();
     private final Queue<Outcome> outcomes = new ArrayDeque<>();
     private Demand demand = new Demand(Demand.Kind.SAME, "not evaluated yet");
     private long demandSince;
-    /** For how long the rules have asked for more, less their pauses; at most {@code sustain}. */
+    /**
+     * How long the scaling rules have been demanding more machines, in total. The value decays while there is no such
+     * demand, and is capped at {@code sustain}.
+     */
     private long pressure;
 
     private long wanted;
@@ -91,7 +112,7 @@ final class Scaler {
         this.failed = now;
     }
 
-    /** A call of this scaler is made now. No other follows until it has {@link #finished}. */
+    /** Records that a provider call has started. No further call is requested until {@link #finished} is invoked. */
     void calling() {
         calling = true;
     }
@@ -105,7 +126,7 @@ final class Scaler {
         return demand;
     }
 
-    /** What a person has to look at. */
+    /** Returns a problem that needs the operator's attention, if there is one. */
     Optional<Problem> problem(long now) {
         boolean blind = demand.kind() == Demand.Kind.UNKNOWN && isOver(demandSince, timing.sustain(), now);
         return failure.map(error -> FleetProblem.SCALING_FAILED.of(group.name(), error))
@@ -114,7 +135,10 @@ final class Scaler {
                         : Optional.empty());
     }
 
-    /** Call it several times a second. If a step is not taken, a later call decides anew. */
+    /**
+     * Returns the next step, if any. Call this several times per second. If a step is not executed, a later call
+     * decides again.
+     */
     Optional<Step> next(Ledger ledger, LoadSnapshot snapshot, boolean mayAdd, boolean mayRemove, long now) {
         List<Machine> own = ledger.machinesOf(group.name());
         List<Member> members = snapshot.membersOf(group);
@@ -162,7 +186,9 @@ final class Scaler {
         removalTried.keySet().retainAll(own);
         List<Member> present = new ArrayList<>(members);
         for (Machine machine : own) {
-            // What happened while the master was cut off does not count: the machine may have served all the time.
+            // Restart the timeout after which the machine counts as lost. Do so when it is seen running, but also when
+            // this master was paused or cannot reach most load balancers, because the master could then overlook a
+            // working machine.
             if (gap || !seesMost || (machine.state() == State.RUNNING && isPresent(machine, members))) {
                 since.remove(machine);
             }
@@ -177,7 +203,8 @@ final class Scaler {
     private void follow(Demand fresh, long passed, long now) {
         boolean gap = passed > GAP_MILLIS;
         boolean more = fresh.kind() == Demand.Kind.MORE;
-        // Figures are those of one second, and even a busy machine has a quiet one now and then.
+        // When the load drops, reduce the accumulated high-load time gradually instead of resetting it. Each sample
+        // covers only one second, and even a busy machine has occasional quiet seconds.
         if (gap || !more) {
             pressure = gap ? 0 : Math.max(0, pressure - PAUSE_WEIGHT * passed);
         } else if (demand.kind() == Demand.Kind.MORE) {
@@ -195,7 +222,7 @@ final class Scaler {
         }
     }
 
-    /** The way of a machine to its end. */
+    /** Moves a machine one step closer to removal once the timeout for its current state has expired. */
     private Optional<Step> advance(Machine machine, boolean present, Ledger ledger, long now) {
         Duration wait = switch (machine.state()) {
             case ORDERED, REMOVED -> timing.joinTimeout();
@@ -319,7 +346,10 @@ final class Scaler {
         return step(ledger, warning("machine-failed", why));
     }
 
-    /** May be several: a process that has restarted and the one before it, or a member that claims the name. */
+    /**
+     * Returns the members with the machine's name. There may be several, such as the old and new process after a
+     * restart, or another member that claims the name.
+     */
     private static Stream<Member> named(Machine machine, List<Member> members) {
         return members.stream().filter(member -> member.name().equals(machine.name()));
     }

@@ -17,11 +17,11 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * The work of the master: it writes each step of the {@link Scaler}s to the ledger, and takes it only when the ledger is safe. So a machine
- * is known to every later master before it is ordered. Not thread-safe.
+ * Runs the {@link Scaler}s on the master. Each step is written to the ledger and executed only after the write is
+ * durable, so every later master knows about a machine before it is ordered. Not thread-safe.
  */
 final class ScalingController {
-    /** A load balancer that has been away for so long no longer counts for the majority. */
+    /** A load balancer that has been absent for this long is no longer counted when determining the majority. */
     static final long FORGET_MILLIS = 600_000;
 
     private final OrchestratorConfig config;
@@ -31,7 +31,12 @@ final class ScalingController {
     private final Consumer<ClusterEvent> events;
     private final Map<String, Scaler> scalers = new LinkedHashMap<>();
     private final Map<String, Long> balancersSeen = new HashMap<>();
-    /** What the groups ask for while the master may not act. The scalers do not see it, so that it never counts for {@code sustain}. */
+    /**
+     * Each group's scaling demand, tracked for the status output while the master cannot add or remove machines.
+     *
+     * <p>The values are kept out of the scalers, so that this time does not count toward the {@code sustain} period for
+     * which high load must last.
+     */
     private final Map<String, Demand> watched = new LinkedHashMap<>();
 
     private Ledger ledger = Ledger.EMPTY;
@@ -39,7 +44,7 @@ final class ScalingController {
     private Optional<Problem> minority = Optional.empty();
     private boolean forget;
 
-    /** @param addsInMinority whether machines are added although most load balancers are away */
+    /** @param addsInMinority whether machines may be added even if most load balancers are unreachable */
     ScalingController(
             OrchestratorConfig config,
             LedgerStore store,
@@ -53,7 +58,10 @@ final class ScalingController {
         this.events = events;
     }
 
-    /** Call it at each heartbeat of a master. Make the call that it returns at once, and tell when it has {@link #finished}. */
+    /**
+     * Advances the scalers. Called at each heartbeat on the master. The caller must start any returned provider call
+     * immediately and report its result to {@link #finished}.
+     */
     Optional<Scaler.Call> tick(LoadSnapshot snapshot, long now) {
         Ledger held = store.held().orElse(null);
         watched.clear();
@@ -87,7 +95,12 @@ final class ScalingController {
         return call;
     }
 
-    /** The term has changed, but the order got into the ledger. All would wait for a machine that only this member may order. */
+    /**
+     * Returns whether the step orders a machine that is already recorded in the ledger.
+     *
+     * <p>Such a step must still be carried out after a change of master. Later masters assume that every machine in the
+     * ledger has been ordered, and would wait for it in vain.
+     */
     private boolean isUnsentOrder(Scaler.Step step) {
         return step.call()
                 .filter(call -> call.adds() && ledger.machines().contains(call.machine()))
@@ -131,7 +144,8 @@ final class ScalingController {
     }
 
     void finished(Scaler.Outcome outcome) {
-        // A later term has other scalers, which go by the ledger alone.
+        // Ignore the result if the master has changed since the provider was called. The scaler that made the call has
+        // been replaced by a new one, built from the ledger.
         if (outcome.call().term() == ledger.version().term()) {
             scalerOf(outcome.call()).ifPresent(scaler -> scaler.finished(outcome));
         }
@@ -141,17 +155,23 @@ final class ScalingController {
         return Optional.ofNullable(scalers.get(call.machine().group()));
     }
 
-    /** Stops counting the load balancers that are away now. Lapses if the master may not act: later, others may be away. */
+    /**
+     * Handles an operator's request to stop counting the currently unreachable load balancers when checking for a
+     * majority.
+     *
+     * <p>If the ledger cannot be written right now, the request is dropped. Applied later, it could affect load
+     * balancers that the operator did not mean.
+     */
     void forgetAbsent() {
         forget = true;
     }
 
-    /** The last one that was safe. */
+    /** Returns the latest ledger that was stored durably. */
     Ledger ledger() {
         return ledger;
     }
 
-    /** What each group asks for, by its name. */
+    /** Returns the scaling action that each group's rules currently call for, keyed by group name. */
     Map<String, Demand> demands() {
         Map<String, Demand> demands = new LinkedHashMap<>();
         scalers.forEach((name, scaler) -> demands.put(name, scaler.demand()));
@@ -159,7 +179,7 @@ final class ScalingController {
         return demands;
     }
 
-    /** Why the master does less than it is asked to. */
+    /** Returns the reason why the master cannot add or remove machines, if any. */
     Optional<Problem> obstacle() {
         return store.obstacle()
                 .or(() -> minority.filter(why -> !addsInMinority))
@@ -168,7 +188,7 @@ final class ScalingController {
                         why -> FleetProblem.SCALING_DOWN_SUSPENDED.of().withCause(why)));
     }
 
-    /** What a person has to look at, by group. */
+    /** Returns the problems that need the operator's attention, keyed by group name. */
     Map<String, Problem> problems(long now) {
         Map<String, Problem> problems = new TreeMap<>();
         scalers.forEach((name, scaler) -> scaler.problem(now).ifPresent(problem -> problems.put(name, problem)));

@@ -11,15 +11,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A name for which a load balancer shows a certificate of its own.
+ * A host name and port for which a load balancer presents its own certificate.
  *
- * @param host in lower case; may begin with {@code *.}
+ * @param host the lower-case host name, which may begin with {@code *.}
  */
 record ServedName(String host, int port) {
-    /** For one load balancer. So many of the longest names fit into a message. */
+    /** Maximum number of names per load balancer, chosen so that they fit in one message even at maximum length. */
     static final int MAX_NAMES = 200;
 
-    /** What TLS takes as a part of a name. */
+    /** Matches one label of a TLS server name. */
     private static final String LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
 
     private static final int MAX_HOST_LENGTH = 253;
@@ -27,7 +27,7 @@ record ServedName(String host, int port) {
     /** Matches the hosts that a client can name in a TLS handshake, which excludes {@code *} and IP addresses. */
     private static final Pattern HOST = Pattern.compile("(?![0-9.]+$)(?:\\*\\.)?" + LABEL + "(?:\\." + LABEL + ")*");
 
-    /** The first ones in the alphabet, at the ports that are open and speak https. */
+    /** Returns the names served on open HTTPS ports, in alphabetical order and limited to {@code MAX_NAMES}. */
     static List<ServedName> of(AdminStatus status) {
         Set<String> ports = status.listeners().stream()
                 .filter(listener -> listener.bound() && listener.protocol().equals("https"))
@@ -45,7 +45,7 @@ record ServedName(String host, int port) {
                 .toList();
     }
 
-    /** The message with the names of a load balancer. Invalid names, and those beyond the limit, are left out. */
+    /** A message that lists a load balancer's names. Invalid names and names beyond the limit are dropped. */
     record Listing(@SkipInvalid List<ServedName> names) {
         Listing {
             names = names.stream().filter(ServedName::isValid).limit(MAX_NAMES).toList();
@@ -59,7 +59,7 @@ record ServedName(String host, int port) {
                 && HOST.matcher(host).matches();
     }
 
-    /** A name that a client could ask for. */
+    /** Returns a concrete host name, with any wildcard replaced by a sample label. */
     String example() {
         return host.replace("*", "any-name");
     }

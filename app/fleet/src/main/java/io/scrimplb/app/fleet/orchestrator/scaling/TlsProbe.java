@@ -14,9 +14,12 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** Makes a TLS handshake to see the certificate. It trusts any, because it sends nothing and has to see the bad ones. Stateless. */
+/**
+ * Performs a TLS handshake to retrieve a server's certificate. Every certificate is trusted, because no data is sent
+ * and invalid certificates must be inspected too. Stateless.
+ */
 final class TlsProbe implements CertificateMonitor.Probe {
-    /** For the connection, and for each read. */
+    /** Timeout for connecting and for each read. */
     private static final int TIMEOUT_MILLIS = 10_000;
 
     @Override
@@ -24,7 +27,7 @@ final class TlsProbe implements CertificateMonitor.Probe {
         try (Socket plain = new Socket()) {
             plain.connect(server, TIMEOUT_MILLIS);
             plain.setSoTimeout(TIMEOUT_MILLIS);
-            // A new one each time: a resumed session would show the certificate of the first probe.
+            // Use a new context each time, because a resumed session would return the certificate from the first probe.
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[] {new AnyServer()}, null);
             try (SSLSocket tls =

@@ -1,12 +1,17 @@
 /**
- * Adds and removes load balancers and backends. {@link io.scrimplb.app.fleet.orchestrator.scaling.Orchestrator} is the entry, and {@link
- * io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorAgent} is the part of every load balancer.
+ * Adds and removes load balancers and backends. The entry point is {@link
+ * io.scrimplb.app.fleet.orchestrator.scaling.Orchestrator}, and {@link
+ * io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorAgent} is its counterpart on every load balancer.
  *
- * <p>{@code OrchestratorRoles} finds the master and the shares. {@code LoadCollector} brings the figures of each share to the master, and {@code LoadSnapshot} sums
- * them up. {@code CertificateMonitor} looks at what the load balancers of a share show by TLS.
- * {@code Scaler} decides. {@code ScalingController} writes each decision to the {@code Ledger}, and lets a provider be called only when a
- * {@code LedgerStore} has made it safe: on the disk of the primary, or in the database. All that decides has no I/O and no clock. Its times are
- * milliseconds of a monotonic clock, which are never compared between processes.
+ * <p>{@code OrchestratorRoles} determines the master and assigns each orchestrator a share of the members. {@code
+ * LoadCollector} sends their load to the master, where {@code LoadSnapshot} aggregates it. {@code CertificateMonitor}
+ * checks their TLS certificates.
+ *
+ * <p>{@code Scaler} makes the scaling decisions. {@code ScalingController} records each decision in the {@code Ledger},
+ * and allows a provider call only after a {@code LedgerStore} has written it to the primary's disk or to the database.
+ *
+ * <p>The decision logic performs no I/O and reads no clock. Its times are monotonic milliseconds, which are never
+ * compared between processes.
  */
 @NullMarked
 package io.scrimplb.app.fleet.orchestrator.scaling;

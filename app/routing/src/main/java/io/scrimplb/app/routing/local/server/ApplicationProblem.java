@@ -10,7 +10,10 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A problem of an application that may come and go with each request. Logs it once a minute at most. Changed on one thread. */
+/**
+ * Holds an application problem that may appear or clear with every request, and logs it at most once a minute. Must be
+ * modified from a single thread.
+ */
 public final class ApplicationProblem {
 
     private static final Logger log = LoggerFactory.getLogger(ApplicationProblem.class);
@@ -21,7 +24,7 @@ public final class ApplicationProblem {
 
     private volatile Optional<Problem> present = Optional.empty();
 
-    /** @param held whether the application is stopped on purpose at the moment. No problem begins then */
+    /** @param held whether the application is currently stopped deliberately, in which case new problems are ignored */
     public ApplicationProblem(String application, BooleanSupplier held) {
         this.held = held;
         this.application = application;
@@ -44,7 +47,7 @@ public final class ApplicationProblem {
         present = Optional.empty();
     }
 
-    /** Any thread. */
+    /** Returns the current problem. May be called from any thread. */
     public Optional<Problem> get() {
         return present;
     }

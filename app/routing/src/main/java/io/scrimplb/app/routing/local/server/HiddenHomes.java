@@ -6,13 +6,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** A unit with {@code ProtectHome}, such as those of the Debian package, cannot enter {@code /home}. No permission of a file changes that. */
+/**
+ * Detects paths that are inaccessible because of systemd's {@code ProtectHome} option, which the Debian package's units
+ * set. Such a unit cannot enter {@code /home}, regardless of file permissions.
+ */
 public final class HiddenHomes {
     private static final Path HOMES = Path.of("/home");
 
     private HiddenHomes() {}
 
-    /** Returns the problem of a path that cannot be opened, if the reason is that home directories are hidden. */
+    /**
+     * Returns a problem if the path is in a home directory that systemd's {@code ProtectHome} option hides from this
+     * process, and empty otherwise.
+     */
     public static Optional<Problem> problem(Path path, String error) {
         return contain(path) ? Optional.of(RoutingProblem.PATH_IN_HOME_DIRECTORY.of(path, error)) : Optional.empty();
     }

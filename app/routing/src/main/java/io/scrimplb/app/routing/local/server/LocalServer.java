@@ -4,25 +4,34 @@ import io.netty.channel.Channel;
 import io.scrimplb.app.core.process.Problem;
 import java.util.Optional;
 
-/** Serves the connections of one application that has no port of its own. Used on one event loop that may block, except for {@link #problem}. */
+/**
+ * Serves the connections of an application that has no port of its own. All methods except {@link #problem} are called
+ * on a single event loop, which they may block.
+ */
 public interface LocalServer {
 
-    /** Takes a connection of a load balancer, from which nothing is being read yet. */
+    /** Takes over a connection from a load balancer. Reading from the connection has not started yet. */
     void serve(Channel connection);
 
-    /** What is wrong with the directories and sockets that it needs, and what to do. Called regularly. */
+    /**
+     * Checks the directories and sockets that the application needs, and returns any problem found. Called
+     * periodically.
+     */
     Optional<Problem> checkPaths();
 
-    /** Whether the application has stopped. Its port then refuses connections, so that load balancers see what they would with TCP. */
+    /**
+     * Returns whether the application has stopped. If so, its port refuses connections, just like the port of a stopped
+     * TCP application.
+     */
     default boolean hasStopped() {
         return false;
     }
 
-    /** Whether a program that the application needs does not answer, although the paths may be right. */
+    /** Returns whether a program that the application depends on is unresponsive, even if the paths are correct. */
     default boolean isFailing() {
         return hasStopped();
     }
 
-    /** Why the last connection to the application has failed. Any thread. */
+    /** Returns why the latest connection to the application failed. May be called from any thread. */
     Optional<Problem> problem();
 }

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 /** Connects to Unix sockets within the allowed directories. The kernel looks up their paths, so a slow disk blocks the caller. */
 public final class UnixSockets {
 
-    /** The kernel takes the times of files from a clock that is up to 10 ms behind. */
+    /** Allows for the coarse clock that the kernel uses for file timestamps, which lags by up to 10 ms. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(30);
 
     private static final int MAX_RETRIES = 30;
@@ -35,7 +35,10 @@ public final class UnixSockets {
     private static final String CHANGING =
             "files come and go in the directories above it; keep it directly in one of allowed-dirs";
 
-    /** Access to these sockets is equivalent to root, and a process that watches containers has it. */
+    /**
+     * The sockets of container engines, which must not be exposed to clients by accident. Access to an engine's socket
+     * is equivalent to root access, and this process has that access if it watches containers.
+     */
     private static final List<Path> ENGINES =
             List.of(Path.of("/run/docker.sock"), Path.of("/var/run/docker.sock"), Path.of("/run/podman/podman.sock"));
 
@@ -54,7 +57,8 @@ public final class UnixSockets {
         if (reachesEngine) {
             refuseLinkToEngine(socket, real, engines);
             if (real.equals(base)) {
-                // No allowed directory encloses the socket, so any part of its path could be swapped for such a link.
+                // No allowed directory encloses the socket, so any part of its path could be replaced with a link to
+                // the container engine's socket. Check the whole path, up to the root.
                 base = Objects.requireNonNull(real.getRoot());
             }
         }
@@ -75,7 +79,10 @@ public final class UnixSockets {
         }
     }
 
-    /** An application can replace its own socket with a link, and must not publish the engine's API that way. */
+    /**
+     * Rejects a link to a container engine's socket. Otherwise, an application could expose the engine's API by
+     * replacing its own socket with a link.
+     */
     private static void refuseLinkToEngine(Path socket, Path real, List<Path> engines) throws IOException {
         for (Path engine : engines) {
             if (!engines.contains(socket) && Files.exists(engine) && real.equals(engine.toRealPath())) {
@@ -85,16 +92,20 @@ public final class UnixSockets {
     }
 
     /**
-     * The kernel follows links when it connects, and somebody may have put one in place for just that moment. That changes the ctime both of
-     * the directory and of what has the name afterwards, and nobody can set a ctime. This method goes upwards, so that each step also
-     * proves that the earlier ones have looked at the right files.
+     * Verifies that no component of the socket's path was a symbolic link during the connect call.
+     *
+     * <p>An attacker could briefly replace a component with a link and then restore it. That updates the ctime of both
+     * the component and its parent directory, and a ctime cannot be forged. The path is therefore rejected if both have
+     * just changed.
+     *
+     * <p>Parents are checked after their children, which also catches a directory that is swapped during this check.
      */
     private static void requireUnchanged(Path real, Path base, Instant since) throws IOException {
         boolean changedBelow = false;
         for (Path at = real; at != null && at.startsWith(base); at = at.getParent()) {
             Map<String, Object> file = Files.readAttributes(at, "unix:ctime,isSymbolicLink", LinkOption.NOFOLLOW_LINKS);
             Instant time = ((FileTime) Objects.requireNonNull(file.get("ctime"))).toInstant();
-            // A time in the future is from before the clock was set back.
+            // Ignore a timestamp in the future, which was written before the clock was set back.
             boolean changed = time.isAfter(since.minus(CLOCK_TOLERANCE))
                     && time.isBefore(Instant.now().plus(CLOCK_TOLERANCE));
             if ((changed && changedBelow) || Objects.equals(file.get("isSymbolicLink"), true)) {
@@ -105,10 +116,11 @@ public final class UnixSockets {
     }
 
     /**
-     * A deployment or a restart looks like a swapped link for a moment. If {@link #connect} has failed for that reason, this schedules another
-     * attempt, for about two seconds in all.
+     * Schedules a retry if {@link #connect} failed because the socket's path changed during the call. Such a change is
+     * treated as a possible symlink attack, but may just be a deployment or restart. Retries continue for about two
+     * seconds.
      *
-     * @param retries how many there have been
+     * @param retries the number of retries so far
      * @return false if the failure is final
      */
     public static boolean retry(IOException cause, int retries, EventLoop loop, Runnable attempt) {
@@ -119,12 +131,15 @@ public final class UnixSockets {
         return true;
     }
 
-    /** Whether a connection has failed only because the server's backlog is full. */
+    /** Returns whether a connection failed only because the server's backlog is full. */
     public static boolean isBusy(Throwable cause) {
         return String.valueOf(cause.getMessage()).contains("temporarily unavailable");
     }
 
-    /** As {@link LocalServer#checkPaths}, for one socket. Does not connect, because the application would see that. */
+    /**
+     * Implements {@link LocalServer#checkPaths} for one socket. It does not connect, because the application would see
+     * the connection.
+     */
     public static Optional<Problem> check(Path socket, AllowedDirs allowed) {
         try {
             Path real = socket.toRealPath();

@@ -1,4 +1,4 @@
-/** What the servers of local applications have in common: their interface, and how they report a problem. */
+/** The interface and problem reporting shared by the servers of local applications. */
 @NullMarked
 package io.scrimplb.app.routing.local.server;
 

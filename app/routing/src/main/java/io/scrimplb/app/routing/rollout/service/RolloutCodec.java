@@ -18,8 +18,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Writes messages about roll-outs as JSON, one to a line, and reads them. A reader skips lines that it does not understand. A change that older
- * readers would misunderstand needs a new {@link #FORMAT}. Thread-safe.
+ * Converts rollout messages to and from JSON, with one message per line. Lines that cannot be parsed are skipped. A
+ * change that older readers would misinterpret requires a new {@link #FORMAT}. Thread-safe.
  */
 final class RolloutCodec {
     private static final int FORMAT = 1;
@@ -91,8 +91,8 @@ final class RolloutCodec {
     private RolloutCodec() {}
 
     /**
-     * Encodes a message as one line without a line terminator. It usually has a few hundred characters, and about ten
-     * thousand with the maximum number of marks.
+     * Encodes a message as one line without a line terminator. The line usually has a few hundred characters, and about
+     * ten thousand if it records decisions about the maximum number of versions.
      */
     static String write(RolloutMessage message) {
         RolloutState state = message.state();

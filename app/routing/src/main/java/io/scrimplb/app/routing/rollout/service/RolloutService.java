@@ -30,12 +30,20 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets time pass for the roll-outs of a load balancer, tells the other load balancers about them, and keeps them on disk. Thread-safe. */
+/**
+ * Drives a load balancer's rollouts with a periodic tick, replicates their state to the peers, and saves it to disk.
+ * Thread-safe.
+ */
 public final class RolloutService implements Feature, TableStorage<RolloutMessage> {
     /**
-     * An entry also reports which versions serve at its sender, so it is fetched even if the state is equal. These
-     * reports expire and are pushed every {@link #REPEAT_TICKS}, which leaves little for comparisons to repair. The
-     * timeout is shorter than the time for which requests wait for a version.
+     * Defines the replicated table of rollouts.
+     *
+     * <p>A peer's entries are fetched even if its rollout state equals ours, because they also report which versions
+     * that peer serves.
+     *
+     * <p>Full tables are compared only rarely, because entries are pushed every {@link #REPEAT_TICKS} ticks anyway.
+     *
+     * <p>The timeout is short, because client requests may be queued while this load balancer waits for its peers.
      */
     private static final TableDefinition<RolloutMessage> DEFINITION = TableDefinition.of(
                     "rollout",
@@ -50,13 +58,16 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
 
     private static final Duration TICK = Duration.ofSeconds(1);
 
-    /** Messages may be lost, so everything is said again after so many ticks. */
+    /** Number of ticks after which the full state is resent, in case messages were lost. */
     private static final int REPEAT_TICKS = 5;
 
-    /** A process that was stopped for longer has seen nothing meanwhile, so that time does not count. */
+    /**
+     * Maximum elapsed time credited to one tick. A paused process takes no measurements, so longer pauses must not
+     * count.
+     */
     private static final Duration LONGEST_TICK = Duration.ofSeconds(3);
 
-    /** How long an operator waits to learn who has a decision on disk. */
+    /** How long to wait for the load balancers to confirm that an operator's decision is saved. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
@@ -68,7 +79,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     private final Roster roster;
     private final ReplicatedTable<RolloutMessage> table;
 
-    /** Whether a tick waits for the control thread. So they do not pile up. */
+    /** Whether a tick is queued for the control thread. This prevents ticks from piling up. */
     private final AtomicBoolean ticking = new AtomicBoolean();
 
     private final AtomicBoolean viewed = new AtomicBoolean();
@@ -76,7 +87,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     private volatile boolean measuring;
     private volatile long lastTickNanos;
 
-    /** This field and the next ones are used only by the control thread. */
+    /** This field and the following fields are accessed only on the control thread. */
     private final Rollouts rollouts;
 
     private final SavedRollouts saved;
@@ -86,14 +97,14 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     private boolean publishing;
 
     /**
-     * The result of a decision.
+     * The result of an operator's decision.
      *
-     * @param changes the versions that do something else afterwards
-     * @param replication who has it on disk; empty for a dry run
+     * @param changes the plan entries that change as a result
+     * @param replication which load balancers have saved the decision; empty for a dry run
      */
     public record Decided(List<RolloutPlan.Entry> changes, Optional<Replication> replication) {}
 
-    /** @param rollouts those of the registry */
+    /** @param rollouts the registry's rollouts */
     public RolloutService(
             RegistryAccess control,
             Rollouts rollouts,
@@ -112,15 +123,16 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         this.table = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
     }
 
-    /** Reads what an earlier run knew, before the control loop starts. */
+    /** Restores the state saved by a previous run. Called before the control loop starts. */
     @Override
     public void open(FeatureContext context) {
         saved.read().forEach(message -> rollouts.received("", message));
         rollouts.onServingChanged(this::publishSoon);
-        // On the cluster's thread, so that the roll-outs get a view before the backends in it announce anything.
+        // Run on the cluster thread, so that a view is handled before any announcements from its backends.
         peers.watch(Runnable::run, this::viewChanged);
         table.open(context, NOT_READY);
-        // After the table has caught up, the versions still have to be chosen.
+        // Stay unready until the peers' rollout state has been applied to the routes. Receiving that state is not
+        // enough, because the serving versions are chosen afterwards.
         context.addCatchUpCheck(() -> asking && table.isCaughtUp() ? List.of(NOT_READY) : List.of());
     }
 
@@ -128,7 +140,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     public void start() {
         lastTickNanos = worker.nanoTime();
         worker.every(TICK, this::askForTick);
-        // Requests wait until the others have heard of it.
+        // Run an extra tick when a version stops or answers a probe, because the tick sends that news to the peers.
+        // They may be holding client requests until it arrives.
         meter.onNews(() -> {
             if (!peers.otherIds().isEmpty()) {
                 worker.execute(this::askForTick);
@@ -145,7 +158,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
                     .thenRun(() -> asking = false);
         }
         for (Member gone : view.left()) {
-            // Pass through the worker, so that this does not overtake the peer's last reports.
+            // Discard the departed peer's reports. Go through the worker's queue, so that this happens after any of its
+            // reports that are still pending there.
             worker.execute(() -> {
                 var unused = control.change(registry -> rollouts.left(gone.id()) && registry.rolloutsChanged());
             });
@@ -186,12 +200,18 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         return changed;
     }
 
-    /** The roll-outs raise it above the timestamps that they know. */
+    /**
+     * Returns the current time from the cluster's hybrid clock. {@code Rollouts} moves this time forward if it has
+     * already seen a later timestamp.
+     */
     private Instant timestamp() {
         return Instant.ofEpochMilli(roster.clock().after(0));
     }
 
-    /** Not at the next tick: the others may let requests wait until they hear that a version has stopped here too. */
+    /**
+     * Publishes the state without waiting for the next tick. When a version stops, peers may queue requests until they
+     * learn that this load balancer also sees it as stopped.
+     */
     private void publishSoon() {
         if (!publishing) {
             publishing = true;
@@ -204,9 +224,9 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     }
 
     /**
-     * Passes the present state on to the other load balancers and the disk. Called on the control thread.
+     * Sends the current state to the peers and saves it. Called on the control thread.
      *
-     * @param all whether to repeat what is no news
+     * @param all whether to also resend unchanged state
      */
     private void publish(boolean all) {
         List<RolloutMessage> news = new ArrayList<>(rollouts.takeUpdates());
@@ -251,7 +271,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
                 askForTick();
             }
             if (changed) {
-                // Not at the next tick: this process may be replaced right after a decision elsewhere.
+                // Save the peer's change without waiting for the next tick, because this process might be stopped
+                // before then.
                 publishSoon();
             }
             return changed && registry.rolloutsChanged();
@@ -264,10 +285,11 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     }
 
     /**
-     * Takes a person's decision. The parameters are those of {@link Rollouts#decide}.
+     * Applies an operator's decision. See {@link Rollouts#decide} for the parameters.
      *
-     * @return completed when it is in force here, and the load balancers have said whether they have stored it; never if the control loop
-     *     ends before. Fails with {@link RolloutAction.Refused}
+     * @return a future that completes once the decision is applied locally and the load balancers have reported whether
+     *     they saved it. It fails with {@link RolloutAction.Refused} if the decision is rejected, and never completes
+     *     if the control loop stops first
      */
     public CompletableFuture<Decided> decide(
             String application, RolloutAction action, String version, String who, boolean dryRun) {

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Keeps the state of roll-outs on disk, so that a restart lets no version in that has to wait. Only for one thread. */
+/** Saves the rollout state to disk, so that waiting versions do not start serving after a restart. Not thread-safe. */
 public final class SavedRollouts {
 
-    /** Applications that do not fit are left out. */
+    /** Size limit of the file in characters. Applications that do not fit are omitted. */
     private static final int MAX_CHARS = 3 << 20;
 
     private final SavedState file;
@@ -21,7 +21,7 @@ public final class SavedRollouts {
 
     private List<RolloutMessage> written = List.of();
 
-    /** @param cluster identifies the cluster; the file of another one is not used */
+    /** @param cluster identifies the cluster; a file saved for a different cluster is ignored */
     public SavedRollouts(SavedStates files, ClusterMark cluster) {
         this.file = files.file(
                 "rollouts.jsonl", "after a restart, this load balancer will not know which versions are on hold");
@@ -35,9 +35,9 @@ public final class SavedRollouts {
     }
 
     /**
-     * Writes the file if its content changes. Returns at once.
+     * Writes the file if its content has changed. Does not block.
      *
-     * @return why it cannot be written; empty if it is on disk
+     * @return a future for the error message, which is empty if the write succeeded
      */
     CompletableFuture<Optional<String>> write(List<RolloutMessage> messages) {
         if (!written.equals(messages)) {
@@ -49,7 +49,8 @@ public final class SavedRollouts {
 
     private String text(List<RolloutMessage> messages) {
         StringBuilder text = new StringBuilder(cluster.text()).append('\n');
-        // Members with join tokens can cause many roll-outs, but no decisions of operators.
+        // The file has a size limit. Write rollouts with operator decisions first, so that they are saved even if
+        // tenants create many other rollouts.
         List<RolloutMessage> decidedFirst = new ArrayList<>(messages);
         decidedFirst.sort(Comparator.comparingLong(message -> -message.state().decidedAt()));
         for (RolloutMessage message : decidedFirst) {

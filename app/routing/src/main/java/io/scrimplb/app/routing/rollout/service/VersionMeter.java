@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Turns the counters of endpoints into what each version has done since the last tick. Only for the control thread. */
+/** Aggregates endpoint counters into per-version measurements for each tick. Used only on the control thread. */
 public final class VersionMeter implements Rollouts.Traffic {
     /** The counters of an endpoint at the last tick. An endpoint may change its version and keep its counters. */
     private record Reading(ApplicationVersion version, long requests, long failures) {}
@@ -38,7 +38,7 @@ public final class VersionMeter implements Rollouts.Traffic {
     private Map<EndpointCounters, Reading> before = Map.of();
     private Map<EndpointCounters, Reading> now = new HashMap<>();
 
-    /** By application; filled at the first question of a tick, because most ticks have none. */
+    /** Per-application caches for the current tick. They are filled lazily, because most ticks do not need them. */
     private final Map<String, List<EndpointCounters>> counters = new HashMap<>();
 
     private final Map<String, ApplicationStatus> known = new HashMap<>();
@@ -137,7 +137,7 @@ public final class VersionMeter implements Rollouts.Traffic {
                 reading.requests() - last.requests(), reading.failures() - last.failures(), endpoint.takeLatencies());
     }
 
-    /** Stops measuring the endpoints that nobody has asked about. */
+    /** Stops measuring the endpoints that were not queried during this tick. */
     @Override
     public boolean endTick() {
         before.keySet().stream()

@@ -1,8 +1,9 @@
 /**
- * Connects the decisions about versions with the world: the clock, the proxy's counters, the other load balancers and the disk.
+ * Connects the rollout logic to the clock, the proxy's counters, the other load balancers and the disk.
  *
- * <p>{@link io.scrimplb.app.routing.rollout.service.RolloutService} has a thread for time, messages and the file. The decisions themselves are made on the
- * control thread, in the same turn that writes the spec. So no request reaches a new version before it is known whether that has to wait.
+ * <p>{@link io.scrimplb.app.routing.rollout.service.RolloutService} has a worker thread for timers, messages and
+ * persistence. The decisions themselves are made on the control thread, in the same iteration that builds the spec. A
+ * new version therefore never receives a request before its role has been decided.
  */
 @NullMarked
 package io.scrimplb.app.routing.rollout.service;
