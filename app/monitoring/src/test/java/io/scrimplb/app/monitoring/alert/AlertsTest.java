@@ -31,6 +31,14 @@ import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberProblems;
+import io.scrimplb.app.routing.problems.ProblemMonitor;
+import io.scrimplb.app.routing.problems.ReportedProblems;
+import io.scrimplb.app.routing.traffic.HighErrorRate;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import java.util.Set;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
@@ -286,14 +294,53 @@ class AlertsTest {
         assertThat(clock.instant()).isAfter(back.plus(Incident.RETURN_GRACE).minusSeconds(1));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void stoppingTheBackendOfAnApplicationThatIsDownDoesNotSolveIt(boolean recovers) {
+        recover();
+        var reported = new ReportedProblems();
+        var monitor = new ProblemMonitor(reported, new HighErrorRate(new FakeTraffic()), text -> text);
+        var member = new Member("web-1", "web1", Role.BACKEND, new InetSocketAddress("10.0.0.7", 9999));
+        var git = new ApplicationStatus("git", "http", TestRoutes.of(":80 git/"), endpoints, null);
+        Problem closed = RoutingProblem.PORT_CLOSED.about("git", "port 8081").withEndpoint("8081");
+        members.add(backend("web-1"));
+        reported.problemsChanged(member, new MemberProblems(List.of(ReportedProblems.toEntry(closed)), Map.of(), false));
+        findProblems(monitor, git);
+        start(1, webhook(Format.NTFY, null));
+        assertThat(next().title()).isEqualTo("git is down");
+
+        // The report disappears with the backend, but the endpoint stays for as long as it may be reachable.
+        members.set(0, backend("web-1", MemberStatus.Condition.AWAY));
+        reported.problemsChanged(member, MemberProblems.NONE);
+        findProblems(monitor, git);
+        advance(Duration.ofSeconds(30));
+        assertThat(requests).isEmpty();
+
+        findProblems(monitor, recovers ? git : git.with(List.of()));
+        if (recovers) {
+            assertThat(next().title()).isEqualTo("Solved: git is down");
+        }
+        advance(Duration.ofSeconds(5));
+        assertThat(requests).isEmpty();
+    }
+
+    private void findProblems(ProblemMonitor monitor, ApplicationStatus application) {
+        var input = new ProblemMonitor.State(members, List.of(application), List.of(), Map.of(), List.of(), overrides, Set.of());
+        problems.clear();
+        problems.addAll(monitor.judge(input, clock.instant()).problems());
+    }
+
     private static MemberStatus backend(String handle) {
+        return backend(handle, MemberStatus.Condition.CONFIRMED);
+    }
+
+    private static MemberStatus backend(String handle, MemberStatus.Condition condition) {
         return new MemberStatus(
                 handle,
                 handle,
                 "web1",
                 Role.BACKEND,
-                "10.0.0.7:9999",
-                MemberStatus.Condition.CONFIRMED,
+                "10.0.0.7:9999", condition,
                 false,
                 Claims.UNLIMITED);
     }

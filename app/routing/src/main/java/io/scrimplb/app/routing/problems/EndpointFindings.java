@@ -11,6 +11,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,11 +34,19 @@ final class EndpointFindings {
      */
     private static final Pattern PATH = Pattern.compile("(unix:)?/[\\w./-]{0,100}");
 
+    /**
+     * How long an endpoint's last failure still applies while its member is leaving, suspected or away. The member's
+     * report disappears before the registry finds the endpoint unreachable, and that gap must not look like a recovery.
+     * The time is limited because the application can recover without its backend.
+     */
+    private static final Duration FAILURE_RETENTION = Duration.ofSeconds(30);
+
     private final ReportedProblems reported;
     private final Map<String, Problem> ofProxy;
     private final BiFunction<ApplicationStatus, EndpointStatus, Optional<Problem>> ofWatch;
-    private final Map<String, Instant> before;
-    private final Map<String, Instant> silentSince = new HashMap<>();
+    private final Map<String, Failure> before;
+    private final Map<String, Failure> failures = new HashMap<>();
+    private final Instant now;
     private final Map<String, MemberStatus> members = new HashMap<>();
 
     /**
@@ -56,10 +65,13 @@ final class EndpointFindings {
      */
     record Judged(EndpointStatus endpoint, Optional<Problem> cause, List<Problem> notes) {}
 
+    /** The cause of an endpoint's failure, and when the endpoint was first and last seen failing. */
+    record Failure(Problem cause, Instant since, Instant lastSeen) {}
+
     /**
      * @param ofProxy the result of {@link EndpointProblems#causes}
      * @param ofWatch returns a cause if this load balancer's probes find nothing listening at an endpoint
-     * @param before the result of {@link #silentSince} in the previous round
+     * @param before the result of {@link #failures} in the previous round
      */
     EndpointFindings(
             List<MemberStatus> all,
@@ -67,7 +79,8 @@ final class EndpointFindings {
             ReportedProblems reported,
             Map<String, Problem> ofProxy,
             BiFunction<ApplicationStatus, EndpointStatus, Optional<Problem>> ofWatch,
-            Map<String, Instant> before) {
+            Map<String, Failure> before, Instant now) {
+        this.now = now;
         this.before = before;
         this.applications = applications;
         this.reported = reported;
@@ -107,13 +120,12 @@ final class EndpointFindings {
         if (isOutOfService(endpoint) || endpoint.isHeld() || endpoint.facts().containsKey(EndpointFact.WAITING)) {
             return new Judged(named, Optional.empty(), notes);
         }
-        boolean unfit = endpoint.facts().containsKey(EndpointFact.EJECTED)
-                || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
+        boolean unfit = isUnfit(endpoint);
+        boolean away = member != null && member.condition() == MemberStatus.Condition.AWAY;
         // Report a tunneled UDP endpoint as unreachable once its backend has left the cluster. UDP endpoints are not
         // probed, so nothing else would detect this.
         if (status.isUdp()
-                && member != null
-                && member.condition() == MemberStatus.Condition.AWAY
+ && away
                 && endpoint.isInTunnel()) {
             silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, named.label());
         }
@@ -123,40 +135,52 @@ final class EndpointFindings {
             silent = reported.nat(member).orElse(silent);
         }
         if (silent != null) {
-            return failing(unfit ? named : silent(application, named), silent, notes);
+            return failing(application, named, silent, now, notes);
         }
         if (unfit && !notes.isEmpty()) {
-            return failing(named, notes.get(0), notes.subList(1, notes.size()));
+            return failing(application, named, notes.get(0), now, notes.subList(1, notes.size()));
         }
-        Problem cause = ofProxy.isEmpty() ? null : ofProxy.get(application + ' ' + endpoint.address());
+        Problem cause = ofProxy.isEmpty() ? null : ofProxy.get(key(application, endpoint));
         if (cause == null) {
             cause = unfit
                     ? RoutingProblem.ENDPOINT_NOT_READY.about(application, named.label())
                     : ofWatch.apply(status, endpoint).orElse(null);
         }
         if (cause == null) {
+            Failure last = away || endpoint.suspected() ? before.get(key(application, endpoint)) : null;
+            if (last != null && now.isBefore(last.lastSeen().plus(FAILURE_RETENTION))) {
+                return failing(application, named, last.cause(), last.lastSeen(), notes);
+            }
             return new Judged(named, Optional.empty(), notes);
         }
         if (member != null && EndpointProblems.isUnreachable(cause)) {
             cause = reported.nat(member).orElse(cause);
         }
-        return failing(unfit ? named : silent(application, named), cause, notes);
+        return failing(application, named, cause, now, notes);
     }
 
-    private static Judged failing(EndpointStatus endpoint, Problem cause, List<Problem> notes) {
+    private Judged failing(String application, EndpointStatus endpoint, Problem cause, Instant lastSeen, List<Problem> notes) {
+        String key = key(application, endpoint);
+        Failure last = before.get(key);
+        Instant since = last == null ? now : last.since();
+        failures.put(key, new Failure(cause, since, lastSeen));
         Problem located =
                 cause.withArgument(EndpointProblems.ENDPOINT, endpoint.label()).withEndpoint(endpoint.address());
-        return new Judged(endpoint, Optional.of(located), notes);
+        return new Judged(isUnfit(endpoint) ? endpoint : endpoint.silentSince(since), Optional.of(located), notes);
     }
 
-    private EndpointStatus silent(String application, EndpointStatus endpoint) {
-        String key = application + ' ' + endpoint.address();
-        return endpoint.silentSince(silentSince.computeIfAbsent(key, first -> before.getOrDefault(key, Instant.now())));
+    private static String key(String application, EndpointStatus endpoint) {
+        return application + ' ' + endpoint.address();
     }
 
-    /** Returns when each unresponsive endpoint was first detected, for use in the next round. */
-    Map<String, Instant> silentSince() {
-        return silentSince;
+    private static boolean isUnfit(EndpointStatus endpoint) {
+        return endpoint.facts().containsKey(EndpointFact.EJECTED)
+                || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
+    }
+
+    /** Returns the failures found in this round, for use in the next round. */
+    Map<String, Failure> failures() {
+        return failures;
     }
 
     static boolean isOutOfService(EndpointStatus endpoint) {

@@ -84,7 +84,7 @@ public final class ProblemMonitor {
      */
     private final PortWatch<Watched> ways = new PortWatch<>(Watched::place, true);
 
-    private Map<String, Instant> silentSince = Map.of();
+    private Map<String, EndpointFindings.Failure> failures = Map.of();
     private volatile Set<Watched> unattendedAddresses = Set.of();
     private volatile Set<Watched> wayAddresses = Set.of();
 
@@ -117,7 +117,7 @@ public final class ProblemMonitor {
                 reported,
                 state.causes(),
                 (application, endpoint) -> watch(application, endpoint, watched, tried),
-                silentSince);
+                failures, now);
         Map<String, List<Judged>> endpoints = new HashMap<>();
         List<ApplicationStatus> judged = new ArrayList<>();
         for (ApplicationStatus application : state.applications()) {
@@ -131,7 +131,7 @@ public final class ProblemMonitor {
             endpoints.put(application.name(), own);
             judged.add(shown.equals(application.endpoints()) ? application : application.with(shown));
         }
-        silentSince = findings.silentSince();
+        failures = findings.failures();
         unattendedAddresses = watched;
         wayAddresses = tried;
 
