@@ -239,9 +239,11 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         // Check cluster membership explicitly. Counting applications is not enough, because static applications and
         // routes restored from disk are served even if the cluster cannot be joined.
         if (!hasFoundCluster(next, before)) {
-            throw failure("the new configuration finds no other cluster member, while the running process has "
+            throw failure("the new process finds no other cluster member, while the running process has "
                     + before.otherMembers()
-                    + "; check cluster-secret, cluster-name and the seeds, or if that is intended, restart it instead");
+                    + "; if this version uses a different cluster protocol, upgrade and restart all load balancers"
+ + " and backends together; otherwise check cluster-secret, cluster-name and the seeds, or if the"
+ + " load balancer is meant to leave its cluster, restart it instead");
         }
         int applications = before.applications();
         int served = next.status().registry().served();
