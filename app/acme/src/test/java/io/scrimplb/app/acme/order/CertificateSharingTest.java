@@ -113,6 +113,7 @@ class CertificateSharingTest {
             old.state.add(certificate("h" + i + ".example.com", 60));
         }
         old.state.add(new AcmeAccount(URI.create("https://authority.example/1").toURL(), P256.generate(), START));
+        old.state.ledger().ordered("h2.example.com", "https://authority.example/order/1", now());
         old.state.ledger().failed("h1.example.com", OrderFailure.authority("no"), now(), 0);
         pass(Duration.ofSeconds(1));
 
@@ -127,8 +128,7 @@ class CertificateSharingTest {
                 .containsAll(old.state.certificates().all());
         assertThat(fresh.state.account().orElseThrow().shortName())
                 .isEqualTo(old.state.account().orElseThrow().shortName());
-        assertThat(fresh.state.ledger().contents().hosts())
-                .isEqualTo(old.state.ledger().contents().hosts());
+        assertThat(fresh.state.ledger().contents()).isEqualTo(old.state.ledger().contents());
         assertThat(fresh.state
                         .certificates()
                         .certificate("h7.example.com")

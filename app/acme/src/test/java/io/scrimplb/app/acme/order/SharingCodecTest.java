@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.peers.Codec;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.util.HashSet;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +28,21 @@ class SharingCodecTest {
                         + "},{'type':'alpn','host':'a.example.com','digest':'" + "A".repeat(43) + "='}]}");
         assertUnchanged(CertificateSharing.CHECK.requests(), "{'port':80,'challenge':{" + CHALLENGE + "}}");
         assertUnchanged(CertificateSharing.CHECK.answers(), "{'outcome':'nobody','detail':'timeout'}");
+    }
+
+    @Test
+    void theLongestHelloIsWithinTheSizeLimit() throws IOException {
+        Set<InetAddress> addresses = new HashSet<>();
+        for (int i = 1000; i < 2000; i++) {
+            addresses.add(InetAddress.getByName("2001:db8:ffff:ffff:ffff:ffff:ffff:" + i));
+        }
+        var hello = new CertificateSharing.Hello("a".repeat(300), new SealedBox().publicKey(), addresses);
+        var codec = CertificateSharing.HELLO.requests();
+
+        String text = codec.encoder().apply(hello);
+
+        assertThat(text).hasSizeLessThanOrEqualTo(CertificateSharing.HELLO.maxChars());
+        assertThat(decode(codec, text)).isEqualTo(hello);
     }
 
     @ParameterizedTest

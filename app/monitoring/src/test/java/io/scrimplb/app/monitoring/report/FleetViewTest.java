@@ -129,6 +129,16 @@ final class FleetViewTest {
     }
 
     @Test
+    void requestsKeepTheirText() throws Exception {
+        var codec = FleetRequest.QUESTION.requests();
+        var request = new FleetRequest(FleetPart.LOAD_BALANCERS, "15m fleet ", 17);
+        String text = "{'part':'load-balancers','argument':'15m fleet ','sent-millis':17}".replace('\'', '"');
+
+        assertThat(codec.encoder().apply(request)).isEqualTo(text);
+        assertThat(codec.decoder().decode(text)).isEqualTo(request);
+    }
+
+    @Test
     void aLostNoteIsRepeated() {
         network.lose(message -> messages.get() <= 2);
 
