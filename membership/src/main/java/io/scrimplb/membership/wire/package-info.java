@@ -1,5 +1,5 @@
 /**
- * The messages between members: JSON objects with a version and a type.
+ * Defines the messages that members exchange. Each message is a JSON object with a version and a type.
  *
  * <pre>{@code
  * {"v":1,"type":"query","known":-1}
@@ -14,11 +14,11 @@
  * {"v":1,"type":"progress","number":3,"in-flight":{"blog":3}}
  * }</pre>
  *
- * <p>Unknown fields, types and versions are ignored, so that a later version can add some. A message
- * without {@code claims} is about a member without limits.
+ * <p>Unknown fields, types and versions are ignored, so that later releases can add new ones. A message without {@code
+ * claims} describes an unrestricted member.
  *
- * <p>Nothing that arrives is trusted. Size, depth, counts, syntax and ranges are checked here and nowhere else. This
- * package has no I/O and no state.
+ * <p>All incoming data is untrusted. This package is the only place that validates its size, nesting depth, element
+ * counts, syntax and value ranges. The package is stateless and performs no I/O.
  */
 @NullMarked
 package io.scrimplb.membership.wire;

@@ -17,12 +17,12 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Makes the connection IDs of one socket, and the tokens with which its clients prove their address (RFC 9000, 5.1 and 8.1.2). Runs on the
- * socket's event loop.
+ * Generates the connection IDs for one socket, and the tokens that validate its clients' addresses (RFC 9000, sections
+ * 5.1 and 8.1.2). Runs on the socket's event loop. The formats are as follows, with lengths in bytes:
  *
  * <pre>
- * ID     tag of the process (4) | index of the socket (1) | HMAC of the client's address and first ID, or of a counter (11)
- * token  time in seconds (4) | HMAC of the time, the client's address and both IDs (16) | the ID that the client chose first
+ * ID     process tag (4) | socket index (1) | HMAC of the client's address and original ID, or of a counter (11)
+ * token  time in seconds (4) | HMAC of the time, the client's address and both IDs (16) | the client's original ID
  * </pre>
  */
 final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler {

@@ -33,15 +33,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps QUIC connections alive while their process is replaced. The new process reads the port alone. It passes the datagrams of older
- * connections to the old process by UDP on loopback, and that one answers through the port, which both have open.
+ * Keeps QUIC connections alive while their process is being replaced. Only the new process reads from the port. It
+ * relays the datagrams of older connections to the old process over loopback UDP. The old process replies directly
+ * through the port, which both processes have open.
+ *
+ * <p>A relayed message has the following format, with lengths in bytes:
  *
  * <pre>
- * message  secret (8) | local address | the client's address | its port (2) | datagram;  an address is its length (1) and its bytes
+ * message  secret (8) | local address | client address | client port (2) | datagram
+ * address  length (1) | address bytes
  * </pre>
  *
- * <p>A process may be replaced while the one before it still drains, so each passes on the list of those that it relays to. Threads as for
- * {@link DatagramService}, unless a method says otherwise.
+ * <p>A process can be replaced while its predecessor is still draining, so each process gives its successor the list of
+ * processes that it relays to. The threading rules of {@link DatagramService} apply unless a method states otherwise.
  */
 final class HandoverRelay {
     /** Maximum number of old processes that can drain at once. The connections of any older process are lost. */

@@ -1,16 +1,18 @@
 /**
- * HTTP/3 (RFC 9114) with clients. Netty and its native library quiche do QUIC (RFC 9000), the frames and QPACK. Heads pass the checks of
- * HTTP/2 and the parser of HTTP/1.1. Nothing here is loaded unless HTTP/3 is turned on.
+ * Serves HTTP/3 (RFC 9114) to clients. Netty and its native library, quiche, implement QUIC (RFC 9000), framing and
+ * QPACK. Request heads go through the HTTP/2 validation and the HTTP/1.1 parser. No class in this package is loaded
+ * unless HTTP/3 is enabled.
  *
  * <pre>
- * Http3Port               one for each TLS listener
- *  └ QuicSocket           one for each local address and event loop: drops, passes on, validates addresses
- *     └ H3ClientConnection    limits, deadlines, memory, GOAWAY
- *        └ H3ClientStream     one request; the third kind of ClientStream
+ * Http3Port                  one per TLS listener
+ *  └ QuicSocket              one per local address and event loop; drops or forwards datagrams, validates addresses
+ *     └ H3ClientConnection   handles limits, deadlines, memory and GOAWAY
+ *        └ H3ClientStream    one per request; the third kind of ClientStream
  * </pre>
  *
- * <p>A connection cannot move to another event loop or process. Its IDs name both, and whoever reads one of its datagrams passes it there:
- * see {@link io.scrimplb.proxy.h3.ConnectionIds} and {@link io.scrimplb.proxy.h3.HandoverRelay}.
+ * <p>A connection cannot move to another event loop or process. Its connection IDs identify both, so a datagram that is
+ * received elsewhere is forwarded to its owner. See {@link io.scrimplb.proxy.h3.ConnectionIds} and {@link
+ * io.scrimplb.proxy.h3.HandoverRelay}.
  */
 @NullMarked
 package io.scrimplb.proxy.h3;

@@ -24,26 +24,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sockets that listen on one address. On Linux there is one per event loop, and the kernel distributes the connections
- * (SO_REUSEPORT), so that the loop that accepts a connection also serves it. On other systems there is one socket, whose loop
- * passes connections on.
+ * The sockets that listen on one address. On Linux, each event loop has its own socket and the kernel distributes
+ * connections among them (SO_REUSEPORT), so the loop that accepts a connection also serves it. Other systems use a
+ * single socket, whose loop hands connections to the other loops.
  *
- * <p>The kernel distributes by a hash, which is uneven with few connections. {@link Acceptor} compensates by passing some of
- * them to another loop. Measured with 2 cores, epoll, one connection per request, 64 clients and 2 loops: CPU time per request
- * (median); with 4 loops and 64 open connections, the fullest loop relative to the mean (median and worst of 20 runs); and the
- * share of connections that are passed on:
+ * <p>The kernel distributes connections by hash, which is uneven when there are few of them. {@link Acceptor}
+ * compensates by moving some connections to another loop. The following results were measured on 2 cores with epoll.
+ * "CPU" is the median CPU time per request with 2 loops, 64 clients and one connection per request. "Median" and
+ * "worst" give the load of the busiest loop relative to the mean, over 20 runs with 4 loops and 64 open connections.
+ * "Moved" is the share of connections handed to another loop.
  *
  * <pre>
- * one socket, connections distributed in turn   85 us   1.00  1.00   50 %
- * one socket per loop, without compensation     71 us   1.25  1.44    0 %
- * one socket per loop, up to an eighth more     73 us   1.13  1.19   18 %
+ *                                               CPU    median  worst  moved
+ * one socket, round-robin distribution          85 us  1.00    1.00   50 %
+ * one socket per loop, no compensation          71 us  1.25    1.44    0 %
+ * one socket per loop, up to 1/8 excess load    73 us  1.13    1.19   18 %
  * </pre>
  *
- * <p>With SO_REUSEPORT any program of the same user can listen on the port too, for example a second copy of this one, and get
- * part of the connections. So the first socket is bound without it, which fails if somebody else listens there. Of two programs
- * that try at the same time at most one succeeds, because the kernel checks again when a socket starts to listen. Then the
- * option is set, and the other sockets join. A program that does not set the option is still refused. So is a second copy of
- * this one, because its first socket does not set it.
+ * <p>SO_REUSEPORT lets any program run by the same user, such as a second instance of this one, listen on the port and
+ * receive some of its connections. The first socket is therefore bound without the option, which fails if the port is
+ * in use. If two programs try this simultaneously, at most one succeeds, because the kernel checks again when a socket
+ * starts listening. The option is then set, and the remaining sockets are bound. A program that does not set the option
+ * still cannot bind the port. Neither can a second instance of this program, because it also binds its first socket
+ * without the option.
  */
 public final class ListeningSockets implements BoundPort {
     /** The accept backlog of each socket. The kernel caps it at net.core.somaxconn. */

@@ -8,8 +8,8 @@ import java.util.Arrays;
 
 /**
  * Limits the connections to the admin address. There are separate slots for local clients, remote clients, connections
- * that upload a body, and connections that download metrics or status, so that no group can evict another. Not
- * thread-safe.
+ * that upload a body, connections that download metrics or status, and connections with a streaming response, so that
+ * no group can evict another. Not thread-safe.
  */
 final class ConnectionLimits {
     /**

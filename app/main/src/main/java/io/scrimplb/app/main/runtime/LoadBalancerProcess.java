@@ -242,8 +242,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             throw failure("the new process finds no other cluster member, while the running process has "
                     + before.otherMembers()
                     + "; if this version uses a different cluster protocol, upgrade and restart all load balancers"
- + " and backends together; otherwise check cluster-secret, cluster-name and the seeds, or if the"
- + " load balancer is meant to leave its cluster, restart it instead");
+                    + " and backends together; otherwise check cluster-secret, cluster-name and the seeds, or if the"
+                    + " load balancer is meant to leave its cluster, restart it instead");
         }
         int applications = before.applications();
         int served = next.status().registry().served();

@@ -24,21 +24,20 @@ import io.scrimplb.app.monitoring.AlertFeature;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig.Format;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
+import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.problems.ProblemMonitor;
+import io.scrimplb.app.routing.problems.ReportedProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberProblems;
-import io.scrimplb.app.routing.problems.ProblemMonitor;
-import io.scrimplb.app.routing.problems.ReportedProblems;
-import io.scrimplb.app.routing.traffic.HighErrorRate;
-import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.app.monitoring.metrics.FakeTraffic;
-import java.util.Set;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
@@ -54,6 +53,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
@@ -304,7 +304,8 @@ class AlertsTest {
         var git = new ApplicationStatus("git", "http", TestRoutes.of(":80 git/"), endpoints, null);
         Problem closed = RoutingProblem.PORT_CLOSED.about("git", "port 8081").withEndpoint("8081");
         members.add(backend("web-1"));
-        reported.problemsChanged(member, new MemberProblems(List.of(ReportedProblems.toEntry(closed)), Map.of(), false));
+        reported.problemsChanged(
+                member, new MemberProblems(List.of(ReportedProblems.toEntry(closed)), Map.of(), false));
         findProblems(monitor, git);
         start(1, webhook(Format.NTFY, null));
         assertThat(next().title()).isEqualTo("git is down");
@@ -325,7 +326,8 @@ class AlertsTest {
     }
 
     private void findProblems(ProblemMonitor monitor, ApplicationStatus application) {
-        var input = new ProblemMonitor.State(members, List.of(application), List.of(), Map.of(), List.of(), overrides, Set.of());
+        var input = new ProblemMonitor.State(
+                members, List.of(application), List.of(), Map.of(), List.of(), overrides, Set.of());
         problems.clear();
         problems.addAll(monitor.judge(input, clock.instant()).problems());
     }
@@ -336,13 +338,7 @@ class AlertsTest {
 
     private static MemberStatus backend(String handle, MemberStatus.Condition condition) {
         return new MemberStatus(
-                handle,
-                handle,
-                "web1",
-                Role.BACKEND,
-                "10.0.0.7:9999", condition,
-                false,
-                Claims.UNLIMITED);
+                handle, handle, "web1", Role.BACKEND, "10.0.0.7:9999", condition, false, Claims.UNLIMITED);
     }
 
     @Test

@@ -79,7 +79,8 @@ final class EndpointFindings {
             ReportedProblems reported,
             Map<String, Problem> ofProxy,
             BiFunction<ApplicationStatus, EndpointStatus, Optional<Problem>> ofWatch,
-            Map<String, Failure> before, Instant now) {
+            Map<String, Failure> before,
+            Instant now) {
         this.now = now;
         this.before = before;
         this.applications = applications;
@@ -124,9 +125,7 @@ final class EndpointFindings {
         boolean away = member != null && member.condition() == MemberStatus.Condition.AWAY;
         // Report a tunneled UDP endpoint as unreachable once its backend has left the cluster. UDP endpoints are not
         // probed, so nothing else would detect this.
-        if (status.isUdp()
- && away
-                && endpoint.isInTunnel()) {
+        if (status.isUdp() && away && endpoint.isInTunnel()) {
             silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, named.label());
         }
         // The member reports that its application listens on the wrong address. If the member is behind a NAT, report
@@ -159,7 +158,8 @@ final class EndpointFindings {
         return failing(application, named, cause, now, notes);
     }
 
-    private Judged failing(String application, EndpointStatus endpoint, Problem cause, Instant lastSeen, List<Problem> notes) {
+    private Judged failing(
+            String application, EndpointStatus endpoint, Problem cause, Instant lastSeen, List<Problem> notes) {
         String key = key(application, endpoint);
         Failure last = before.get(key);
         Instant since = last == null ? now : last.since();

@@ -117,7 +117,8 @@ public final class ProblemMonitor {
                 reported,
                 state.causes(),
                 (application, endpoint) -> watch(application, endpoint, watched, tried),
-                failures, now);
+                failures,
+                now);
         Map<String, List<Judged>> endpoints = new HashMap<>();
         List<ApplicationStatus> judged = new ArrayList<>();
         for (ApplicationStatus application : state.applications()) {

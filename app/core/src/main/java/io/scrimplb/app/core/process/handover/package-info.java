@@ -1,54 +1,59 @@
 /**
- * Replaces a running load balancer by a new process without losing a connection ({@code scrimp lb --replace}).
+ * Replaces a running load balancer with a new process without losing connections ({@code scrimp lb --replace}).
  *
- * <p>Both processes belong to the same user and use the same {@code state-dir}. The running one listens at the Unix socket {@code
- * handover/running} there. The new one connects and asks; the running one answers. Each message is a JSON object in one line.
- * Unknown fields are ignored, so that versions can differ.
+ * <p>Both processes run as the same user and share a {@code state-dir}. The running process listens on the Unix socket
+ * {@code handover/running} in that directory. The new process connects and sends requests, and the running process
+ * responds. Each message is a JSON object on one line. Unknown fields are ignored, so the processes can be of different
+ * versions.
  *
  * <pre>
  * new process                            running process
  * hello {protocol, version, pid}
  *                                        welcome {protocol, version, pid, ready, holds}
- * warms up; its end costs nothing
- * holds {}, if the welcome has offered it, until there are none
+ * warms up; can still exit without any effect
+ * holds {}, if offered in the welcome; repeated until no application is held
  *                                        holds {applications}
  * sockets {to}
- *                                        sockets {listeners, ticket-keys, applications}, and the descriptors to
+ *                                        sockets {listeners, ticket-keys, applications}; sends the descriptors to
  *                                        the Unix socket "to"
  * release {}
  *                                        leaves the cluster; closes the cluster port, the admin address and its files;
- *                                        goes on serving clients with its last routes
+ *                                        continues serving clients with its last routes
  *                                        released {}
  * starts, joins the cluster, and waits until it is ready and serves applications
  * ready {serves, to}
  *                                        stops reading UDP ports
- *                                        goodbye {udp-ports}, and the descriptors of UDP flows to "to"; closes its
- *                                        sockets and drains
+ *                                        goodbye {udp-ports}; sends the descriptors of UDP flows to "to";
+ *                                        closes its sockets and drains
  * reads the UDP ports
  * </pre>
  *
- * <p>Both listen with the same sockets, so connections that wait for one process are accepted by the other. The new one accepts
- * none before it says {@code ready}. UDP ports stand in {@code udp-listeners} and {@code udp-serves}, beside those of TCP.
+ * <p>Both processes share the listening sockets, so either can accept a pending connection. The new process accepts no
+ * connections until it sends {@code ready}. UDP ports are listed in the fields {@code udp-listeners} and {@code
+ * udp-serves}, alongside the corresponding TCP fields.
  *
- * <p><b>Failures.</b> Whoever gives up says {@code abort {reason}} first. So the end of the connection without it means that the
- * other process has died.
+ * <p><b>Failures.</b> A process that abandons the handover first sends {@code abort {reason}}. If the connection closes
+ * without this message, the other process has died.
  *
  * <ul>
- *   <li>The new process dies or gives up before {@code release}: the running one has changed nothing.
- *   <li>It does so between {@code release} and {@code ready}: the running one, which has served all the time, joins the cluster
- *       again and opens its admin address.
- *   <li>It says nothing for too long after {@code release}: the running one ends it, because it may hold the ports.
- *   <li>The running process dies: the new one starts as after any crash, and does not wait until it is ready. With the
- *       descriptors it also has the connections that wait.
- *   <li>The running process does not answer: the new one gives up, but not after {@code ready}. Then it keeps the connection open,
- *       so that the running process ends when it goes on.
+ *   <li>If the new process dies or aborts before {@code release}, the running process has not changed anything yet.
+ *   <li>If it dies or aborts between {@code release} and {@code ready}, the running process, which never stopped
+ *       serving, rejoins the cluster and reopens its admin address.
+ *   <li>If the new process is silent for too long after {@code release}, the running process terminates it, because it
+ *       may be holding the ports.
+ *   <li>If the running process dies, the new process starts as it would after any crash, without waiting to become
+ *       ready. If it has received the descriptors, it also inherits the pending connections.
+ *   <li>If the running process does not respond, the new process aborts, unless it has already sent {@code ready}. In
+ *       that case it keeps the connection open, so that the running process exits when it resumes.
  * </ul>
  *
- * <p><b>Versions.</b> {@code protocol} is {@value io.scrimplb.app.core.process.handover.HandoverConnection#PROTOCOL}. It changes only if a
- * process that follows the older text would do harm; the running process then refuses. Everything else that passes from one
- * process to the next is in the files of {@code state-dir}, as for a restart.
+ * <p><b>Versions.</b> The value of {@code protocol} is {@value
+ * io.scrimplb.app.core.process.handover.HandoverConnection#PROTOCOL}. It changes only if a process that follows the
+ * older protocol would cause harm; the running process then refuses the handover. All other state is passed on through
+ * the files in {@code state-dir}, as in a restart.
  *
- * <p><b>Strangers.</b> The directory has permissions 0700, and each process also compares the user of the other one with its own.
+ * <p><b>Security.</b> The socket's directory has mode 0700, and each process also verifies that the other runs as the
+ * same user.
  */
 @NullMarked
 package io.scrimplb.app.core.process.handover;

@@ -23,15 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes and reads histories, for files and for other load balancers. Each revision is a line, so that damage costs only that
- * line. The first line has the ids of forgotten revisions:
+ * Encodes and decodes revision histories, which are stored in files and sent to other load balancers. Each revision is
+ * on its own line, so corruption affects only the damaged line. The first line lists the IDs of discarded revisions:
  *
  * <pre>{@code
  * {"replaced":["5e1f…"]}
  * {"id":"9c0d…","document":"applications/blog","number":2,"parents":["5e1f…"],"content":"{…}","author":"…","time":"…","comment":""}
  * }</pre>
  *
- * Thread-safe.
+ * <p>Thread-safe.
  */
 final class RevisionCodec {
     /**
