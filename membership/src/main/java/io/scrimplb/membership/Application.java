@@ -7,11 +7,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One endpoint of an application on a backend. Records with the same name are different endpoints or versions of one
- * application.
+ * One endpoint of an application, as announced to the load balancers. Records with the same name are different
+ * endpoints or versions of one application.
  *
- * <p>A named endpoint with {@link #NO_PORT} currently has no address, for example because its container is stopped. The
- * application keeps its routes and filters, and requests wait.
+ * <p>If {@code endpoint} is set and the port is {@link #NO_PORT}, the endpoint has no address at the moment, for
+ * example because its container is stopped. The application keeps its routes and filters, and requests wait.
  *
  * @param name 1 to 64 letters, digits or {@code . _ -}. A load balancer announces its tenants' applications under
  *     qualified names, such as {@code blog@blog.example.com}
@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * @param version 1 to 64 printable characters, or null if not specified
  * @param weight the share of requests relative to other endpoints, 0 to 1000
  * @param options additional settings for connections to the application
- * @param branch the endpoints behind the announcing child load balancer; null if a backend announces the application
- * @param endpoint the named endpoint, such as a container; null for a plain port on the backend
+ * @param branch null if a backend announces the application. In a tree of load balancers, a child uses it to summarize
+ *     its own endpoints for its parents
+ * @param endpoint the name and address of a container or other host; null for a plain port on the backend
  */
 public record Application(
         String name,
@@ -46,15 +47,15 @@ public record Application(
     public static final int NO_PORT = 0;
 
     /**
-     * The name of the placeholder endpoint that a backend announces for a deliberately stopped application. The
-     * placeholder makes load balancers queue the application's requests immediately, without waiting for the backend's
-     * separate condition report.
+     * The endpoint name that a backend announces for an application that it has stopped on purpose, for example because
+     * it was idle. Load balancers start queueing the application's requests as soon as they see this name, without
+     * waiting for a separate message that asks them to.
      */
     public static final String STOPPED = "[stopped]";
 
     /**
-     * The domain that a {@linkplain #closed placeholder application} uses if its real domains cannot be parsed. This
-     * name is reserved by RFC 6761.
+     * A dummy domain for announcing a definition so broken that its domains cannot be read; see {@link #closed}. RFC
+     * 6761 guarantees that no real host has this name.
      */
     public static final String UNKNOWN_DOMAIN = "unknown.invalid";
 
@@ -92,10 +93,12 @@ public record Application(
     }
 
     /**
-     * Returns a placeholder with only this application's name and routes. Load balancers answer 503 on those routes
-     * while nobody serves them, instead of passing the requests to another application. A backend announces a
-     * placeholder for each definition that it cannot use. A child load balancer announces a placeholder to its parents
-     * for each protected application.
+     * Returns a placeholder that reserves this application's routes but serves nothing. While nobody serves those
+     * routes, load balancers answer 503. This keeps a request for {@code /admin}, say, from falling through to the
+     * application at {@code /}.
+     *
+     * <p>A backend announces a placeholder for each definition that it cannot use. In a tree of load balancers, a child
+     * announces one to its parents for each application with access filters.
      *
      * @param number makes the placeholder's {@link #identity} unique within an announcement
      */
@@ -114,7 +117,7 @@ public record Application(
                 NamedEndpoint.of("[closed]" + number, null).asClosed());
     }
 
-    /** Returns whether this is a placeholder created by {@link #closed}, which serves nothing. */
+    /** Returns whether this is a placeholder that only reserves routes and serves no requests; see {@link #closed}. */
     public boolean isClosed() {
         return endpoint != null && endpoint.closed();
     }

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * budget. Members with join tokens share one such budget, and members with the cluster secret share another.
  */
 final class AnnouncementBudget {
-    /** The heap budget of each backend, in bytes. */
+    /**
+     * The bytes of heap that each backend's announcement may always use. Anything above this comes from a budget shared
+     * with other backends.
+     */
     static final long OWN_BYTES = 16L * 1024;
     /** The heap budget shared by all members with join tokens, in bytes. */
     final long tokensBytes;
@@ -39,7 +42,8 @@ final class AnnouncementBudget {
     /**
      * Creates the budget.
      *
-     * @param applicationHeapBytes the total heap for applications, of which announcements are only a small part
+     * @param applicationHeapBytes the heap that the load balancer may use for all its data about applications.
+     *     Announcements get a fixed fraction of it
      */
     AnnouncementBudget(long applicationHeapBytes) {
         tokensBytes = applicationHeapBytes / 16;

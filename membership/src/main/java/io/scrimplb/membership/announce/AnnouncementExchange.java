@@ -33,8 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements the announcement protocol for one member, reacting to view changes, messages and timers. It must be used
- * by a single thread and fires events on that thread. Only the counters are thread-safe.
+ * One member's side of the protocol by which backends tell load balancers about their applications. It reacts to
+ * membership changes, messages and timers. It must be used by a single thread and fires events on that thread. Only the
+ * counters are thread-safe.
  */
 public final class AnnouncementExchange {
     /**
@@ -96,9 +97,9 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Applies a new view and sends the current state to new members.
+     * Handles a change in cluster membership, and brings any load balancers that have just joined up to date.
      *
-     * @param merged whether partitions have merged
+     * @param merged whether the change ends a network partition
      * @param now the time in milliseconds from a monotonic clock
      */
     public void viewChanged(ClusterView next, boolean merged, long now) {
@@ -165,7 +166,7 @@ public final class AnnouncementExchange {
         return view.members().stream().filter(m -> m.role() == Role.LOAD_BALANCER);
     }
 
-    /** Sets the condition of this backend. {@link #runDue} sends it. */
+    /** Sets this backend's load, health and drain state. {@link #runDue} sends them to the load balancers. */
     public void condition(BackendCondition next, long now) {
         condition.set(next, now);
     }
@@ -175,17 +176,23 @@ public final class AnnouncementExchange {
         problems.set(next, now);
     }
 
-    /** Sends drain progress to a draining member. */
+    /**
+     * Tells a member that is draining its applications how many requests this load balancer still has in flight to
+     * them.
+     */
     public void progress(String memberId, DrainProgress progress) {
         view.member(memberId).ifPresent(to -> deliver(to, new WireMessage.Progress(progress)));
     }
 
-    /** Asks a load balancer what it does with an application. */
+    /**
+     * Asks a load balancer about an application, for example whether it is being served or whether adding it would
+     * cause a conflict.
+     */
     public void inquire(String loadBalancerId, Inquiry inquiry) {
         view.member(loadBalancerId).ifPresent(to -> deliver(to, new WireMessage.Ask(inquiry)));
     }
 
-    /** Answers an inquiry. */
+    /** Sends this load balancer's answer to a member that has asked about one of its applications. */
     public void answer(String memberId, Placement placement) {
         view.member(memberId).ifPresent(to -> deliver(to, new WireMessage.Answer(placement)));
     }
@@ -204,7 +211,7 @@ public final class AnnouncementExchange {
         }
     }
 
-    /** Forwards a message that affects no local state to the event listener. */
+    /** Passes a message to the event listener. Used for the message types that this class does not process itself. */
     private void passOn(Member sender, WireMessage message) {
         if (message instanceof WireMessage.Report report) {
             events.reported(sender, report.problems());
@@ -239,9 +246,10 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Reports problems to a backend, in addition to the problems detected by this class.
+     * Tells a backend what this load balancer's registry found wrong with its applications. The report also includes
+     * any problems that this class found in the announcement.
      *
-     * @param problems the complete list, possibly empty
+     * @param problems replaces the list from the previous call; may be empty
      */
     public void report(String backendId, List<String> problems, long now) {
         if (view.member(backendId).filter(member -> !isSelf(member)).isPresent()) {
@@ -253,7 +261,7 @@ public final class AnnouncementExchange {
         return view.member(id).filter(member -> member.role() == Role.BACKEND).isPresent();
     }
 
-    /** Sends the queries, reports and conditions that are due. */
+    /** Sends all scheduled messages that are due at {@code now}. */
     public void runDue(long now) {
         condition.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
         problems.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
@@ -323,7 +331,10 @@ public final class AnnouncementExchange {
         }
     }
 
-    /** Returns whether a backend's message passes the role, rate and size checks that precede parsing. */
+    /**
+     * Returns whether a message from a backend should be parsed. It is dropped if this member is not a load balancer,
+     * or if the sender exceeds its rate or size limit.
+     */
     private boolean readsFrom(Member sender, Grant grant, int bytes, long now) {
         if (view.self().role() == Role.BACKEND) {
             complain(sender, "a backend must not send messages to another backend");
@@ -361,7 +372,10 @@ public final class AnnouncementExchange {
         });
     }
 
-    /** Schedules a new query to a member whose message was dropped because the queue was full. */
+    /**
+     * Handles a message that was dropped because the receive queue was full. It may have been an announcement, so the
+     * sender will be asked for its announcement again.
+     */
     public void dropped(String senderId, long now) {
         backends.messageDropped(senderId, now);
     }
@@ -392,8 +406,8 @@ public final class AnnouncementExchange {
         } else if (message instanceof WireMessage.Query query) {
             if (speaks()) {
                 messages.send(sender, codec.encode(own.answer(query.known())));
-                // Resend this backend's condition report, which carries its drain request. The load balancer discards
-                // such a report if it arrives before the announcement.
+                // Repeat any drain request after the announcement. The load balancer will have discarded the request if
+                // it did not know this backend's applications yet.
                 condition.whileAsking().ifPresent(again -> messages.send(sender, codec.encode(again)));
             }
         } else if (message instanceof WireMessage.Condition told) {

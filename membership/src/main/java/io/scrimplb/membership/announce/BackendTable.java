@@ -27,22 +27,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a load balancer's copy of the other members' announcements and schedules queries to those members. Times are
- * milliseconds from a monotonic clock. Not thread-safe.
+ * Holds a load balancer's copy of each other member's announcement, and decides when to ask the member for it again.
+ * Times are milliseconds from a monotonic clock. Not thread-safe.
  */
 public final class BackendTable {
     /**
-     * A query to send to a backend.
+     * A request for a backend to send its current announcement.
      *
-     * @param knownRevision the revision that this load balancer has, or {@link WireMessage#NOTHING_KNOWN}
+     * @param knownRevision the revision that this load balancer already has, or {@link WireMessage#NOTHING_KNOWN}
      */
     public record Question(Member backend, long knownRevision) {}
 
     /**
-     * A backend's announcement and verified facts.
+     * What this load balancer knows about a backend.
      *
-     * @param facts what was verified when the backend connected to this load balancer. For a relayed announcement, the
-     *     relaying load balancer did the verification
+     * @param facts the backend's address, credential and permissions, taken from its connection rather than from its
+     *     messages. If it has not connected here yet, they come from the load balancer that relayed the announcement
      */
     public record Known(Announcement announcement, MemberFacts facts) {}
 
@@ -61,8 +61,8 @@ public final class BackendTable {
     static final long PAUSE_MILLIS = 250;
 
     /**
-     * Burst size for logging changes to a backend's problems. After the burst, one change is logged every {@link
-     * #LOG_MILLIS}, so that a backend cannot flood the log.
+     * How many changes to one backend's problems may be logged in quick succession. After that, one is logged every
+     * {@link #LOG_MILLIS}, so that a backend cannot flood the log.
      */
     static final int LOG_BURST = 5;
 
@@ -101,11 +101,11 @@ public final class BackendTable {
     }
 
     /**
-     * Applies a new view. New backends are scheduled for a query. Backends that left are removed, so they are queried
-     * again if they return.
+     * Handles a change in cluster membership. Backends that have left are forgotten, and new ones will be asked for
+     * their announcements.
      *
      * @param members all members except the local member
-     * @param merged whether partitions have merged, in which case every backend is queried again
+     * @param merged whether a network partition has just ended, in which case every backend is asked again
      */
     public void viewChanged(Collection<Member> members, boolean merged, long now) {
         Set<String> present = members.stream().map(Member::id).collect(Collectors.toSet());
@@ -135,7 +135,7 @@ public final class BackendTable {
         return leftOut;
     }
 
-    /** Schedules an early query to a backend whose message was dropped. */
+    /** Arranges to ask a backend for its announcement soon, because a dropped message may have contained a new one. */
     public void messageDropped(String id, long now) {
         Backend backend = backends.get(id);
         if (backend != null) {
@@ -163,11 +163,11 @@ public final class BackendTable {
     }
 
     /**
-     * Handles a condition report from a backend. Returns a copy that mentions only the backend's announced
-     * applications, so that unknown names use no memory.
+     * Handles a backend's report of its load, health and drain state. Returns the report without any applications that
+     * the backend has not announced, so that made-up names cannot use up memory.
      *
-     * <p>Returns empty if the report is outdated or no announcement is known yet. The backend will send its condition
-     * again.
+     * <p>Returns empty if the report is outdated or the backend's announcement has not arrived yet. Nothing is lost,
+     * because backends repeat these reports.
      */
     public Optional<BackendCondition> condition(String id, long sequence, BackendCondition told) {
         Backend backend = backends.get(id);
@@ -188,8 +188,9 @@ public final class BackendTable {
     }
 
     /**
-     * Returns the application names and identities that occur in {@code names}. The result reuses the string objects
-     * from {@code applications}, so the strings in {@code names} can be garbage collected.
+     * Returns those {@code names} that refer to one of {@code applications}, either by name ({@code blog}) or by
+     * endpoint ({@code blog/8081}). The result keeps no reference to the strings in {@code names}, so they can be
+     * garbage collected.
      */
     private static Set<String> among(List<Application> applications, Set<String> names) {
         return applications.stream()
@@ -230,10 +231,10 @@ public final class BackendTable {
     }
 
     /**
-     * Handles an announcement received directly from a backend, and returns whether anything changed. If it exceeds the
-     * memory budget, the previous announcement stays in use and {@link #refusal} reports that.
+     * Stores an announcement that a backend has sent itself, and returns whether anything changed. If there is not
+     * enough memory for it, the previous announcement stays in use and {@link #refusal} says why.
      *
-     * @param shown the facts verified by the backend's connection
+     * @param shown the backend's address, credential and permissions, taken from its connection
      */
     public boolean announced(String id, Announcement announcement, MemberFacts shown, long now) {
         Backend backend = backends.get(id);
@@ -258,10 +259,10 @@ public final class BackendTable {
     }
 
     /**
-     * Handles a backend's reply that its announcement is unchanged. Returns the updated entry if the verified facts
-     * changed.
+     * Handles a backend's reply that its announcement is still at {@code revision}. Returns the backend's updated entry
+     * if {@code facts} changed it, and otherwise empty.
      *
-     * @param facts the facts verified by the backend's connection
+     * @param facts the backend's address, credential and permissions, taken from its connection
      */
     public Optional<Known> unchanged(String id, long revision, MemberFacts facts, long now) {
         Backend backend = backends.get(id);
@@ -278,7 +279,10 @@ public final class BackendTable {
         return connected(id, facts);
     }
 
-    /** Handles a new connection with a backend. Returns the updated entry if the verified facts changed. */
+    /**
+     * Records the address, credential and permissions of a backend's new connection. Returns the backend's updated
+     * entry if any of them changed.
+     */
     public Optional<Known> connected(String id, MemberFacts facts) {
         Backend backend = backends.get(id);
         if (backend == null) {
@@ -288,8 +292,8 @@ public final class BackendTable {
     }
 
     /**
-     * Handles an announcement and facts relayed by another load balancer. Facts verified by a direct connection take
-     * precedence. Returns the updated entry if anything changed.
+     * Handles a backend's announcement that another load balancer has passed on. Anything learned from the backend
+     * directly takes precedence. Returns the backend's updated entry if it changed.
      */
     public Optional<Known> reportedByOther(String id, Announcement announcement, MemberFacts reported) {
         Backend backend = backends.get(id);
@@ -313,7 +317,10 @@ public final class BackendTable {
         return Optional.of(next);
     }
 
-    /** Returns the queries to send now. Each is rescheduled with increasing delays until the backend responds. */
+    /**
+     * Returns the backends to ask for their announcements now. Each will be returned again, at growing intervals, until
+     * it responds.
+     */
     public List<Question> due(long now) {
         List<Question> due = new ArrayList<>();
         for (Backend backend : backends.values()) {
@@ -331,7 +338,7 @@ public final class BackendTable {
         return backends.values().stream().mapToLong(b -> b.nextAsk).min();
     }
 
-    /** Returns the known announcements and facts, keyed by backend id. */
+    /** Returns the entries of all backends whose announcement has arrived, keyed by backend id. */
     public Map<String, Known> known() {
         Map<String, Known> known = new HashMap<>();
         backends.forEach((id, backend) -> {
@@ -360,9 +367,15 @@ public final class BackendTable {
     private static final class Backend {
         private final Member member;
         private @Nullable Known known;
-        /** The facts verified by a direct connection, or null if there has been none. */
+        /**
+         * The backend's address, credential and permissions as this load balancer has verified them, or null if the two
+         * have not been connected yet.
+         */
         private @Nullable MemberFacts proved;
-        /** Whether the backend itself sent or confirmed the announcement. */
+        /**
+         * Whether the backend itself sent or confirmed the announcement. False if it is known only through another load
+         * balancer.
+         */
         private boolean direct;
 
         /** The reason why the latest announcement was rejected, or null if it was accepted. */
@@ -379,14 +392,16 @@ public final class BackendTable {
             this.nextAsk = nextAsk;
         }
 
-        /** Stores the entry and returns whether it changed. */
         boolean learn(Known next) {
             boolean changed = !next.equals(known);
             known = next;
             return changed;
         }
 
-        /** Applies new facts and returns the updated entry if it changed. */
+        /**
+         * Replaces the address, credential and permissions stored with the announcement. Returns the updated entry, or
+         * empty if nothing changed.
+         */
         Optional<Known> relearn(MemberFacts facts) {
             Known last = known;
             return last != null && learn(new Known(last.announcement(), facts))

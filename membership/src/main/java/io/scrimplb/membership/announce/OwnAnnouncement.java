@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** The announcement of this backend, and its answers to load balancers. Thread-safe. */
+/**
+ * Holds the announcement that lists this member's applications, and answers load balancers that ask for it.
+ * Thread-safe.
+ */
 public final class OwnAnnouncement {
     /**
      * The result of updating the announcement.
@@ -34,7 +37,8 @@ public final class OwnAnnouncement {
     private final boolean token;
     private volatile Announcement current = Announcement.NONE;
     /**
-     * Revision of the last announcement that was passed in. {@link #current} may have a higher one. Guarded by this.
+     * The highest revision passed to {@code announce}, used to detect outdated calls. The revision of {@link #current}
+     * can be higher, because it is raised on every change. Guarded by this.
      */
     private long lastRequested = Long.MIN_VALUE;
 
@@ -106,9 +110,9 @@ public final class OwnAnnouncement {
     }
 
     /**
-     * Drops optional details until all applications fit in the announcement. First, the names of the files and
-     * containers that define the applications are dropped. Then error pages are dropped, largest first, in batches of
-     * doubling size.
+     * Removes optional details from {@code applications} to make them fit in one announcement. The notes on where each
+     * application is defined go first. If that is not enough, custom error pages go too, largest first. The size is
+     * rechecked after batches of 1, 2, 4 and so on.
      */
     private void makeRoom(List<Application> applications, List<String> problems) {
         if (fitting(applications) == applications.size()) {
@@ -146,7 +150,7 @@ public final class OwnAnnouncement {
     }
 
     /**
-     * Returns the response to a load balancer's query.
+     * Answers a load balancer that asks for the announcement. If its copy is up to date, the answer just says so.
      *
      * @param known the revision that the load balancer has
      */

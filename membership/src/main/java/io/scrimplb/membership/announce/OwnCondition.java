@@ -8,8 +8,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Holds this backend's condition and schedules when it is sent. Times are milliseconds from a monotonic clock. Not
- * thread-safe.
+ * Decides when to send this backend's condition (its load, health and drain state) to the load balancers. Times are
+ * milliseconds from a monotonic clock. Not thread-safe.
  */
 final class OwnCondition {
     /**
@@ -23,9 +23,9 @@ final class OwnCondition {
     static final long REPEAT_MILLIS = 10_000;
 
     /**
-     * The longer resend interval for a stable backend. A backend is stable if all its applications are ready and
-     * nothing but its load has changed within the last {@link #SETTLE_MILLIS}. The interval must stay below 30 s,
-     * because load balancers discard older load reports.
+     * How often to resend the report once the backend is stable, meaning that all applications are ready and only the
+     * load has changed for {@link #SETTLE_MILLIS}. This must stay below 30 s, after which load balancers discard a load
+     * report.
      */
     static final long SETTLED_REPEAT_MILLIS = 25_000;
 
@@ -46,7 +46,10 @@ final class OwnCondition {
      */
     private long changeSentAt = Long.MIN_VALUE / 2;
 
-    /** When a drain or readiness change was last sent, or the time of the first message if there was no change. */
+    /**
+     * When the current stable period began: at the last drain or readiness change sent, or else at the first message.
+     * After {@code SETTLE_MILLIS} of stability, messages are repeated less often.
+     */
     private long unsettledAt;
 
     private long due = NEVER;

@@ -41,8 +41,8 @@ final class ProblemReports {
     }
 
     /**
-     * Schedules a resend after the backend has announced or connected. The delay gives the registry time to check the
-     * announcement first.
+     * Schedules a backend's problems to be sent to it again, in case it missed them. The report is delayed a little, so
+     * that it can include the result of validating an announcement that has just arrived.
      */
     void repeat(String id, long now) {
         Entry entry = entries.get(id);

@@ -37,19 +37,21 @@ public interface Balancer {
     default void read(RequestView request, Pick pick) {}
 
     /**
-     * Returns whether the policy ties a client or request to particular endpoints, so that endpoints are not
-     * interchangeable.
+     * Returns whether some requests must go to particular endpoints, for example because of a sticky cookie or a hash
+     * key. If false, any endpoint can take any request.
      */
     default boolean binds() {
         return false;
     }
 
-    /** Returns whether endpoint versions affect the selection. */
+    /** Returns whether this balancer considers which version of the application each endpoint runs. */
     default boolean usesVersions() {
         return false;
     }
 
-    /** Returns whether clients are split between several versions that serve at the same time. */
+    /**
+     * Returns whether several versions of the application each get a percentage of the clients, as in a canary release.
+     */
     default boolean dividesClients() {
         return false;
     }
@@ -71,7 +73,8 @@ public interface Balancer {
     }
 
     /**
-     * Returns whether an endpoint currently receives no requests because another version is serving.
+     * Returns whether {@code endpoint} runs a standby version of the application and therefore gets no requests.
+     * Returns false while that version is filling in for active versions that have stopped.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */
@@ -80,16 +83,16 @@ public interface Balancer {
     }
 
     /**
-     * Returns whether another version of the application is on standby and could take the request if the versions that
-     * currently serve traffic have stopped.
+     * Returns whether the request could fail over to a standby version of the application. A standby version gets
+     * traffic only when the active versions have stopped.
      */
     default boolean hasSuccessor(Pick pick) {
         return false;
     }
 
     /**
-     * Returns whether this proxy is ready to fail over to a standby version of the application, but is waiting for the
-     * other proxies to confirm that the current versions have stopped.
+     * Returns whether a failover to a standby version of the application is being delayed. This happens when the active
+     * versions appear down to this proxy, but other proxies may still be able to reach them.
      */
     default boolean awaitsConfirmation(long nowNanos) {
         return false;
@@ -105,7 +108,10 @@ public interface Balancer {
         return null;
     }
 
-    /** Returns a balancer with the same current state that can be used without affecting this balancer. */
+    /**
+     * Returns a copy for dry runs. The copy starts in the same state, but its selections do not affect this balancer,
+     * for example by advancing the round-robin position.
+     */
     default Balancer copy() {
         return this;
     }

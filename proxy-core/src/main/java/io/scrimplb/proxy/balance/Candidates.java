@@ -29,11 +29,11 @@ final class Candidates {
     }
 
     /**
-     * Returns the best endpoint that is not excluded for this request. The first choice is an endpoint that {@linkplain
-     * Pick#suits fully suits} the request. The second choice is any other {@linkplain Endpoint#fit healthy} endpoint.
-     * The third is an endpoint that at least accepts connections. Ties are broken by a weighted random choice.
+     * Returns the best endpoint for a request. Health matters most: endpoints that are {@linkplain Pick#suits good
+     * candidates} come first, then the other {@linkplain Endpoint#fit healthy} ones, and then those with the mildest
+     * problems. Equally healthy endpoints are compared by {@code order}. Ties are broken by a weighted random choice.
      *
-     * @return the endpoint, or null if all are excluded
+     * @return the endpoint, or null if {@code pick} excludes all of them
      */
     static @Nullable Endpoint best(Endpoint[] endpoints, Pick pick, Order order) {
         Endpoint best = null;

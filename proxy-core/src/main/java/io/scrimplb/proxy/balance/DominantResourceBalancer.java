@@ -87,7 +87,10 @@ final class DominantResourceBalancer implements Balancer {
         return true;
     }
 
-    /** Returns the expected utilization of the endpoint's dominant resource if it receives the request. */
+    /**
+     * Estimates the endpoint's CPU and memory utilization after it accepts a request with this cost, and returns the
+     * higher of the two.
+     */
     private static double shareWith(RequestCost cost, Endpoint endpoint) {
         EndpointLoad load = endpoint.state().load();
         ExpectedUse expected = endpoint.state().expectedUse();

@@ -40,9 +40,10 @@ public final class EndpointTokens {
     }
 
     /**
-     * Returns an instance for a particular level of a load balancer tree. The secret stays the same.
+     * Returns an instance for use in a tree of load balancers, where each level needs its own cookie name. The secret
+     * stays the same.
      *
-     * @param levels the number of load balancer levels below the upstream
+     * @param levels the number of load balancer levels between this proxy and the application
      */
     public EndpointTokens above(int levels) {
         return levels == levelsBelow ? this : new EndpointTokens(secret, levels);
@@ -63,8 +64,8 @@ public final class EndpointTokens {
     }
 
     /**
-     * Returns the endpoint's token as 22 base64url characters. The token does not depend on the member, whose ID
-     * changes on restart.
+     * Returns the endpoint's token as 22 base64url characters. The ID of the endpoint's cluster member is not part of
+     * the token, so that cookies stay valid when the member restarts with a new ID.
      */
     String of(EndpointKey endpoint) {
         try {

@@ -5,9 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates how long an endpoint will take to serve an additional request. The estimate is its typical response time
- * multiplied by its requests in flight, relative to its weight. Two endpoints are considered equally fast unless the
- * recent responses of one were slower than the typical response time of the other.
+ * Estimates how long an endpoint will take to serve one more request. The estimate is the endpoint's typical response
+ * time multiplied by its number of requests in flight, adjusted for its weight.
+ *
+ * <p>Response times fluctuate, so a comparison uses them only if one endpoint has been consistently slower than the
+ * other. Otherwise it compares only their load.
  */
 final class ExpectedWait {
     /**
@@ -23,8 +25,8 @@ final class ExpectedWait {
     static final long LEAST_NANOS = 1_000_000;
 
     /**
-     * Under load, an endpoint counts as slower if at least this fraction of its recent responses was slow. That means
-     * five out of eight responses.
+     * The fraction of an endpoint's recent responses that must have been slow before it counts as slower than another
+     * endpoint. This amounts to five out of eight. A stricter test applies if both endpoints are idle.
      */
     private static final double MOST = 0.6;
 
@@ -89,8 +91,8 @@ final class ExpectedWait {
     }
 
     /**
-     * Returns the number of requests in flight, including the new request. The count is scaled on the assumption that
-     * capacity is proportional to weight.
+     * Returns the length of the endpoint's queue if it gets one more request. The requests already in flight are scaled
+     * by weight: at an endpoint with twice the mean weight, each counts as half.
      */
     private double queue(Endpoint endpoint) {
         return 1 + endpoint.state().inFlight() * meanWeight / endpoint.weight();

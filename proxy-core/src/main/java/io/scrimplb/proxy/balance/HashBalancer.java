@@ -36,7 +36,10 @@ final class HashBalancer implements Balancer {
      */
     private volatile SoftReference<MaglevTable> table = new SoftReference<>(null);
 
-    /** @param cursor 0 if the application has had no requests; shared by all snapshots */
+    /**
+     * @param cursor a flag that outlives this balancer, and is 0 until the application has had a request. If it is set,
+     *     the lookup table is built now instead of on first use
+     */
     HashBalancer(List<Endpoint> endpoints, HashKey key, AtomicInteger cursor) {
         this.cursor = cursor;
         this.endpoints = endpoints.toArray(new Endpoint[0]);

@@ -4,18 +4,21 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * An immutable consistent-hashing table that distributes hashes evenly over numbered owners. Most hashes keep their
- * owner when the set of owners changes (Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer",
- * NSDI 2016, section 3.4).
+ * An immutable consistent-hashing table that maps each hash to an endpoint, called the owner of that hash. Most hashes
+ * keep their owner when endpoints are added or removed (Eisenbud et al., "Maglev: A Fast and Reliable Software Network
+ * Load Balancer", NSDI 2016, section 3.4).
  *
- * <p>Each owner has its own permutation of the slots. The owners take turns claiming the first free slot in their
- * permutation, and get turns in proportion to their weights.
+ * <p>To fill the table, the owners take turns claiming a free slot. Each owner searches the slots in its own order, and
+ * gets turns in proportion to its weight.
  */
 final class MaglevTable {
-    /** The default table size from the paper. With up to 655 owners, their shares differ by at most 1%. */
+    /**
+     * The default table size from the Maglev paper. It is large enough to divide the slots among 655 endpoints with at
+     * most 1% imbalance.
+     */
     static final int SLOTS = 65_537;
 
-    /** Up to this many owners, an owner index fits in a byte, which halves the size of the table. */
+    /** With up to this many endpoints, a slot can store an endpoint's index in one byte instead of two. */
     private static final int SMALL = 256;
 
     private final int slots;
@@ -25,9 +28,9 @@ final class MaglevTable {
     /**
      * Builds the table, which takes a few milliseconds.
      *
-     * @param names the unique owner names; their order affects the table
-     * @param weights the owners' weights, which must be positive
-     * @param slots a prime greater than the number of owners
+     * @param names a unique name for each endpoint; their order affects the table
+     * @param weights the weight of each endpoint, which must be positive
+     * @param slots the table size, which must be a prime greater than the number of endpoints
      */
     MaglevTable(List<String> names, int[] weights, int slots) {
         this.slots = slots;
@@ -77,7 +80,7 @@ final class MaglevTable {
         }
     }
 
-    /** Returns the index of the owner of a hash. */
+    /** Returns the index of the endpoint to which {@code hash} maps. */
     int owner(long hash) {
         return ownerOfSlot((int) Long.remainderUnsigned(hash, slots));
     }

@@ -48,8 +48,9 @@ public final class Pick {
     }
 
     /**
-     * Returns whether the endpoint must not be selected. That is the case if this request has already tried it, or if
-     * it is out of service, suspended by its member, or at its limit of requests in flight.
+     * Returns whether the endpoint must not be selected for this request. An endpoint is excluded if it is out of
+     * service, paused, asleep or at its request limit. It is also excluded if the request has already tried it, or if a
+     * parent load balancer has chosen a different version.
      */
     public boolean excludes(Endpoint endpoint) {
         return endpoint.state().health().isExcluded() || isFull(endpoint) || wasTried(endpoint) || !admits(endpoint);
@@ -69,14 +70,18 @@ public final class Pick {
                 .orElse(Standing.EXCLUDED);
     }
 
-    /** Returns whether the endpoint is full but otherwise able to take this request. */
+    /**
+     * Returns whether the endpoint is worth waiting for, because it could take this request as soon as it drops below
+     * its limit of requests in flight.
+     */
     public boolean awaits(Endpoint endpoint) {
         return isFull(endpoint) && endpoint.fit() && endpoint.weight() > 0 && !wasTried(endpoint);
     }
 
     /**
-     * Returns whether the request must stay with this endpoint, even if that means waiting. Used for requests that are
-     * tied to the endpoint by a sticky cookie or hash key.
+     * Returns whether a request that is tied to {@code endpoint} by a sticky cookie or hash key should still go there.
+     * A full endpoint qualifies, because the request can wait. An endpoint that has stopped or was already tried does
+     * not.
      */
     boolean staysAt(Endpoint endpoint) {
         EndpointHealth health = endpoint.state().health();
@@ -103,12 +108,18 @@ public final class Pick {
         only = chosen;
     }
 
-    /** Returns whether a parent load balancer has chosen the version. */
+    /**
+     * Returns whether a parent load balancer has already decided which version of the application must serve the
+     * request.
+     */
     public boolean isVersionChosen() {
         return only != null;
     }
 
-    /** Returns true unless a parent load balancer has chosen a version other than the endpoint's. */
+    /**
+     * Returns whether the endpoint runs the application version that a parent load balancer chose for this request.
+     * Always true if no version was chosen.
+     */
     public boolean admits(Endpoint endpoint) {
         return only == null || only.equals(endpoint.version());
     }
@@ -159,7 +170,10 @@ public final class Pick {
         maxInFlight = inFlight;
     }
 
-    /** Keeps the first {@code number} tried endpoints excluded and makes the rest eligible again. */
+    /**
+     * Truncates the list of tried endpoints to its first {@code number} entries. The removed endpoints can be selected
+     * again.
+     */
     public void keepTried(int number) {
         while (triedCount > number) {
             tried[--triedCount] = null;
@@ -190,7 +204,10 @@ public final class Pick {
         keyed = true;
     }
 
-    /** Records that connecting to the endpoint of the client's session failed. */
+    /**
+     * Records that the endpoint of the client's sticky session could not be reached. The client then gets a new cookie
+     * for whichever endpoint responds.
+     */
     public void loseSession() {
         sessionLost = true;
     }

@@ -20,13 +20,16 @@ final class RoundRobinBalancer implements Balancer {
     private static final double GOLDEN_SECTION = (Math.sqrt(5) - 1) / 2;
 
     /**
-     * Maximum number of candidate step sizes that are compared to find the step that spaces each endpoint's turns most
-     * evenly. In a test with 400 random sets of weights, this many candidates kept the longest gap between an
-     * endpoint's turns within 3 times the average gap.
+     * Maximum number of step sizes to evaluate. The step size determines how evenly an endpoint's turns are spread over
+     * a round. In a test with 400 random sets of weights, this limit kept the longest gap between turns within 3 times
+     * the average gap.
      */
     private static final int MAX_STEPS_TRIED = 64;
 
-    /** Maximum number of turns skipped because of unusable endpoints before falling back to a full scan. */
+    /**
+     * Maximum number of unusable endpoints to skip in round-robin order. After that, the least loaded endpoint is
+     * selected instead.
+     */
     private static final int MAX_SKIPS = 32;
 
     private final Endpoint[] endpoints;
@@ -69,7 +72,7 @@ final class RoundRobinBalancer implements Balancer {
         return new RoundRobinBalancer(List.of(endpoints), new AtomicInteger(cursor.get()));
     }
 
-    /** Returns the number of turns in a round. */
+    /** Returns the number of picks after which the round-robin sequence repeats. */
     private int length() {
         return ends[ends.length - 1];
     }
@@ -114,8 +117,8 @@ final class RoundRobinBalancer implements Balancer {
     }
 
     /**
-     * Returns the largest partial quotient of a fraction, or {@link Integer#MAX_VALUE} if the fraction is not in lowest
-     * terms.
+     * Expands {@code numerator / denominator} as a continued fraction and returns its largest term. Returns {@link
+     * Integer#MAX_VALUE} if the two numbers have a common divisor greater than 1.
      */
     private static int largestQuotient(int numerator, int denominator) {
         int largest = 0;

@@ -20,9 +20,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects a group of versions for a request, then lets the upstream's policy select an endpoint in that group. The
- * group is determined by a hash of the client, so all load balancers agree without shared state. When a group's share
- * grows, its existing clients stay in it.
+ * Splits traffic between versions of an application, for example to send 10% of the clients to a new release. Versions
+ * are arranged in groups. A <em>serving</em> group gets a percentage of the clients, and a <em>waiting</em> group is on
+ * standby in case the serving groups stop.
+ *
+ * <p>A hash of the client selects the group, so all load balancers agree without shared state. When a group's
+ * percentage grows, its existing clients stay in it. Within the group, the upstream's policy selects the endpoint.
  */
 final class SplitBalancer implements Balancer {
     private static final int PERCENT = 100;
@@ -33,7 +36,7 @@ final class SplitBalancer implements Balancer {
      */
     private static final int NETWORK_BYTES = 8;
 
-    /** The endpoints of a group of versions, with the group's share of the clients. */
+    /** The endpoints of one or more application versions, and the percentage of clients that is sent to them. */
     private record Group(List<Endpoint> endpoints, Balancer balancer, int percent) {
         Group copy() {
             return new Group(endpoints, balancer.copy(), percent);
@@ -83,7 +86,10 @@ final class SplitBalancer implements Balancer {
     private final Group[] serving;
     private final Group[] waiting;
 
-    /** A balancer per version, for requests that pin a version. Empty if pinning is not configured. */
+    /**
+     * One balancer for each version, used when a request explicitly asks for that version, for example in a header.
+     * Empty if requests cannot ask for a version.
+     */
     private final Map<String, Balancer> pinned = new HashMap<>();
 
     private final HashKey key;
@@ -100,8 +106,8 @@ final class SplitBalancer implements Balancer {
     private final long salt;
 
     /**
-     * The balancer that reads the request data needed for balancing. Any group's balancer will do, because they all
-     * share one policy and so read the same data.
+     * A balancer that is used to extract the request data that the policy needs, such as a cookie. All versions use the
+     * same policy, so the data has to be read only once.
      */
     private final Balancer reader;
 
@@ -265,7 +271,10 @@ final class SplitBalancer implements Balancer {
         return null;
     }
 
-    /** Returns the serving group to which the client belongs, or null if no group is serving. */
+    /**
+     * Returns the group of versions to which the client is assigned. A sticky cookie takes precedence over the
+     * percentage split. Returns null if only standby versions have endpoints.
+     */
     private @Nullable Group groupOf(Pick pick) {
         for (Group group : serving) {
             if (group.balancer().knowsCookie(pick)) {
@@ -290,8 +299,8 @@ final class SplitBalancer implements Balancer {
     }
 
     /**
-     * Returns the group of standby versions that should take over the traffic, or null if none should. A group takes
-     * over when all groups with higher priority have stopped.
+     * Returns the group of standby versions to fail over to, or null if there should be no failover. Once all active
+     * versions have stopped, the first standby group that is still running takes over.
      */
     private @Nullable Group standIn(long nowNanos) {
         for (Group group : serving) {

@@ -95,8 +95,8 @@ final class StickyBalancer implements Balancer {
         if (token == null || token.equals(pick.token())) {
             return null;
         }
-        // An endpoint other than the cookie's answered, for example after a retry. Keep the existing cookie as long as
-        // the endpoint that it names can still serve the session.
+        // The response came from an endpoint that the client's cookie does not name, for example after a retry. Do not
+        // replace the cookie if the original endpoint is still usable, because the client's session is stored there.
         Endpoint bound = named(pick);
         boolean lasts = bound != null
                 && !pick.isSessionLost()

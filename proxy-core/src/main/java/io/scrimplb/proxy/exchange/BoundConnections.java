@@ -6,15 +6,14 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds endpoint connections that are reserved for one client connection because the client may have authenticated on
- * them (see {@link io.scrimplb.proxy.http.RequestHead#connectionLogin}). They are never pooled, and are closed together
- * with the client connection.
+ * Holds the endpoint connections that are reserved for one client connection. Schemes such as NTLM authenticate a whole
+ * connection (see {@link io.scrimplb.proxy.http.RequestHead#connectionLogin}), so another client that reused it would
+ * inherit the login. These connections are therefore never pooled, and are closed together with the client connection.
  */
 public final class BoundConnections {
     /**
-     * Maximum number of bound connections per client connection. A client needs one per application that it is logged
-     * in to. Beyond the limit, the oldest is closed, so that one client connection cannot tie up many endpoint
-     * connections.
+     * Maximum number of endpoint connections that one client connection can reserve. A client needs one for each
+     * application to which it has logged in with a scheme such as NTLM. Beyond the limit, the oldest is closed.
      */
     static final int MAX = 4;
 
@@ -54,7 +53,7 @@ public final class BoundConnections {
         return null;
     }
 
-    /** Closes connections to endpoints that have been suspended by their member or removed from the spec. */
+    /** Closes the connections to endpoints that are paused, asleep or no longer configured. */
     public void closeRetired() {
         idle.removeIf(connection -> {
             boolean retired = connection.endpoint().retired()

@@ -15,8 +15,9 @@ import io.scrimplb.proxy.http.RequestHead;
  */
 final class CdnLoop {
     /**
-     * Maximum number of times that a request may enter a load balancer as a client request. Several passes are allowed
-     * because an application may call another application through the load balancer and copy the incoming headers.
+     * Maximum number of times that a request may pass through a load balancer before it is rejected as a loop. Several
+     * passes can be legitimate, because an application may call another one through the load balancer and copy the
+     * incoming headers. Hops from a parent to a child load balancer are counted separately.
      */
     static final int MAX_PASSES = 10;
 

@@ -30,7 +30,10 @@ public interface ClientStream {
     /** Returns whether the client can accept more data. While it cannot, reading from the endpoint is paused. */
     boolean isWritable();
 
-    /** Returns an opaque value that changes whenever buffered bytes are sent to the client. */
+    /**
+     * Returns a value that changes whenever buffered bytes are sent to the client. Compare two results to find out
+     * whether the client is still reading; the value has no other meaning.
+     */
     long pendingMark();
 
     /**
@@ -54,7 +57,10 @@ public interface ClientStream {
         connection.close();
     }
 
-    /** Returns the pacer for the next request, or null if this client's requests always start immediately. */
+    /**
+     * Returns the pacer that may delay the start of this client's next request, or null if its requests always start
+     * immediately.
+     */
     default @Nullable RequestPacer pacer() {
         return null;
     }
@@ -89,8 +95,9 @@ public interface ClientStream {
     void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist);
 
     /**
-     * Returns whether the client would mistake any 2xx response for a successful upgrade. If so, only {@link #upgraded}
-     * may report success.
+     * Returns whether the client has requested an upgrade for which any 2xx status means success, such as a WebSocket
+     * over HTTP/2. An ordinary 2xx response from the endpoint must then not be forwarded; only {@link #upgraded} may
+     * report success.
      */
     default boolean mustUpgrade() {
         return false;

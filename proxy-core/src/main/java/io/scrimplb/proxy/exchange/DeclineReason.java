@@ -49,7 +49,10 @@ enum DeclineReason {
         return null;
     }
 
-    /** Returns the reply to send to the client if no other endpoint accepts the request. */
+    /**
+     * Returns the error to send to the client if a child load balancer declined the request with {@code status}, and no
+     * other endpoint accepts it.
+     */
     LocalReply reply(int status) {
         if (this == UNANSWERED) {
             return LocalReply.UPSTREAM_RESET;

@@ -29,26 +29,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies access control to the path that is actually served, called the destination. It differs from the requested
- * path after a rewrite, or when an index or fallback file (a "substitute") is served. To learn the destination, the
- * proxy may have to ask the file server or child load balancer.
+ * Stops clients from bypassing access filters by reaching restricted content through another URL. For example, {@code
+ * /admin} may require a login while a rewrite maps a public URL to it.
  *
- * <p>The check runs after the route's filters. The request must then also pass that route's filters for the
- * destination.
+ * <p>The path that is actually served is called the <em>destination</em>. It differs from the requested path after a
+ * rewrite, or when an index or fallback file (a <em>substitute</em>) is served. To learn the destination, the proxy may
+ * have to ask the file server or child load balancer.
  *
- * <p>Two applications whose endpoints lead to the same program are "siblings". If the destination matches a sibling's
- * route, the request must pass the sibling's access filters too. This match ignores case and includes the {@linkplain
- * RequestPath#aliases aliases} of the path.
+ * <p>This check runs after the route's filters, and adds two more sets of filters:
+ *
+ * <ul>
+ * <li>The filters that the same route would apply to the destination.
+ * <li>The access filters of any <em>sibling</em> whose route matches the destination. A sibling is another application
+ * that forwards to the same server program. The match ignores case and includes the {@linkplain RequestPath#aliases
+ * aliases} of the path.
+ * </ul>
  *
  * <p>Each instance handles one request and is confined to its event loop.
  */
 final class DestinationCheck {
-    /** The status code of a response to {@link LocalContent#QUESTION}. */
+    /**
+     * The status with which an endpoint answers when the proxy asks which path it would serve (see {@link
+     * LocalContent#QUESTION}).
+     */
     static final int ANSWER_STATUS = 204;
 
     /**
-     * Maximum number of paths in the answer to a {@link FileQuestion}. A tree of load balancers can contribute one path
-     * per level, for up to 16 levels. One more path names the file.
+     * Maximum number of paths accepted when an endpoint is asked what it would serve (see {@link FileQuestion}). Each
+     * of up to 16 levels of load balancers may report a rewritten path, and the file server adds the path of the file.
      */
     private static final int MAX_ANSWERED_PATHS = 17;
 
@@ -92,7 +100,8 @@ final class DestinationCheck {
     private int passed;
 
     /**
-     * The upstreams of the latest snapshot. Empty except while the response to a {@link FileQuestion} is being checked.
+     * The upstreams of the newest snapshot, used to find endpoints that appeared while the request was waiting. Empty
+     * except while the response to a {@link FileQuestion} is being checked.
      */
     private Map<String, Upstream> latest = Map.of();
 
@@ -123,8 +132,8 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the reply with which a child load balancer declines a request whose final path has not passed the
-     * parent's access check. The parent may then try another child.
+     * Returns the reply with which a child load balancer hands a request back to its parent. It is used when the child
+     * would serve a path for which the parent has not checked access. The parent may then try another child.
      */
     static LocalReply notCheckedByParent() {
         return DeclineReason.UNTOUCHED.mark(LocalReply.NO_ENDPOINT);
@@ -140,8 +149,8 @@ final class DestinationCheck {
     }
 
     /**
-     * Creates the check for a request. Returns null without allocating if the request cannot reach a protected
-     * destination indirectly.
+     * Creates the check for a request. Returns null, without allocating, if no check is needed because no rewrite,
+     * index file or alternative spelling could lead the request to a restricted path.
      */
     static @Nullable DestinationCheck of(
             Route route,
@@ -186,7 +195,8 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the filters that protect a destination, except filters that the request has already passed on its route.
+     * Returns the additional filters that the request must pass before the path {@code destination} may be served.
+     * Filters that have already run on the request's route are left out.
      */
     private List<RequestFilter> protectionOf(RequestPath destination, ParsedRequest request) {
         List<RequestFilter> found = new ArrayList<>();
@@ -210,9 +220,9 @@ final class DestinationCheck {
         Set<FilterChain> protecting = new LinkedHashSet<>(siblings);
         for (RequestPath.Alias alias : destination.aliases(reach)) {
             List<FilterChain> ofAlias = siblings(head, alias.path());
-            // Also apply the filters of each alias, which is another path to the same resource. Leave out filters that
-            // cover the alias's whole directory, because a path such as /index.php/public may have been given its own
-            // route to exempt it from them.
+            // Apply the alias's filters too: a login for /admin must also cover /index.php/admin. Skip filters that
+            // cover the whole enclosing directory, such as a site-wide login. The operator may have given
+            // /index.php/public its own route precisely to exempt it from those.
             if (!ofAlias.isEmpty()) {
                 ofAlias.removeAll(siblings(head, alias.directory()));
                 protecting.addAll(ofAlias);
@@ -223,11 +233,12 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the filter chains that sibling applications apply to {@code path}. A sibling is another application that
-     * leads to the same program.
+     * Finds other applications that forward to the same server program and restrict access to {@code path}, and returns
+     * their filters.
      *
-     * <p>The path is given as the program sees it, so a rewrite may have removed a prefix from it. The lookup is
-     * therefore repeated with each {@linkplain #sitePrefixes possible prefix}.
+     * <p>{@code path} is the path after rewriting, but routes match the path before rewriting. For example, {@code
+     * /admin} may be routed as {@code /shop/admin}. The lookup is therefore repeated with each {@linkplain
+     * #sitePrefixes prefix that may have been removed}.
      */
     private List<FilterChain> siblings(RequestHead head, String path) {
         List<FilterChain> siblings = new ArrayList<>(0);
@@ -263,13 +274,14 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns whether {@code other} belongs to a sibling of the request's application. Siblings are different
-     * applications whose endpoints lead to the same program.
+     * Returns whether the route {@code other} belongs to a different application that forwards to the same server
+     * program as this request.
      *
-     * <p>The endpoints cannot be compared if either application has none. The two then count as siblings if the
-     * request's application serves the root of the site.
+     * <p>This is normally decided by comparing endpoints. If either application has none, the program is assumed to be
+     * the same if {@code ofSite} belongs to the request's application.
      *
-     * @param ofSite the root route of the site that contains {@code other}
+     * @param ofSite the route for the root of the site that contains {@code other}, such as {@code /shop/} for {@code
+     *     /shop/admin}
      */
     private boolean isSibling(Route other, @Nullable Route ofSite) {
         if (isOwn(other)) {
@@ -283,7 +295,7 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns a route's upstream. If it had no endpoints when the request started, its latest state is used, because
+     * Returns the upstream of a route. An upstream without endpoints is looked up again in the newest snapshot, because
      * endpoints may have appeared while the request waited.
      */
     private Upstream upstreamOf(Route of) {
@@ -295,7 +307,12 @@ final class DestinationCheck {
         return other != null && other.upstream().name().equals(route.upstream().name());
     }
 
-    /** @param name see {@link LocalContent#substitutes} */
+    /**
+     * Returns whether the request might have to pass additional filters if an index or fallback file were served for
+     * {@code path}.
+     *
+     * @param name the name of that file; see {@link LocalContent#substitutes}
+     */
     private boolean mayBeProtected(String name, RequestPath path, ParsedRequest request) {
         String file = RequestPath.bytesOf(name);
         if (!name.startsWith("/")) {
@@ -334,8 +351,8 @@ final class DestinationCheck {
             ParsedRequest request = ParsedRequest.of(filtered);
             RequestHead head = request.head();
             Upstream upstream = route.upstream();
-            // Wait if the application has no endpoint yet. As an exception, a bodyless request from a parent load
-            // balancer is handed back to that parent.
+            // If the application has no endpoint yet, wait until there is one to ask. A bodyless request from a parent
+            // load balancer need not wait, because the parent can resend it to another child.
             boolean waits = upstream.endpoints().isEmpty() && (!request.fromParent() || head.hasBody());
             if (request.hasResponder() || (!upstream.mayChangePath() && !waits)) {
                 request.editRequest(NO_SUBSTITUTE);
@@ -376,8 +393,8 @@ final class DestinationCheck {
 
         private @Nullable LocalReply allow(LocalReply answer, ParsedRequest request) {
             if (answer.cause() == ErrorCause.NO_ENDPOINT) {
-                // Fail the request. The preliminary query for the file path found no endpoint and has already used up
-                // the time that the request may wait.
+                // No endpoint was available to say which path it would serve. Fail the request now, or it would wait
+                // for an endpoint a second time.
                 return request.fromParent() ? DeclineReason.UNTOUCHED.mark(answer) : answer;
             }
             List<String> paths = answer.headers().stream()
@@ -395,8 +412,8 @@ final class DestinationCheck {
                             : HeaderEdit.set(LocalContent.FILE_HEADER, String.join(" ", paths)));
             latest = latestSnapshot.get().upstreams();
             if (route.upstream().endpoints().isEmpty()) {
-                // Add the access filters of other applications that lead to the same program. They are found by
-                // comparing endpoints, and this application had none when the request arrived.
+                // The application had no endpoints when the request arrived, so it was unknown which other applications
+                // share its server. Look for them again now, because their access filters apply too.
                 add(protectionOf(RequestPath.of(forwarded), request));
             }
             paths.forEach(path -> add(protectionOf(RequestPath.of(path), request)));

@@ -38,8 +38,9 @@ public final class EndpointSearch {
     private static final Logger log = LoggerFactory.getLogger(EndpointSearch.class);
 
     /**
-     * A non-retryable request only reuses a connection that has been idle for at most this long. After a longer time,
-     * the endpoint may be about to close the connection. The value is below the shortest common idle timeout (5 s).
+     * Maximum idle time of a pooled connection that is used for a request that cannot be retried. If the endpoint
+     * closed the connection just as the request was sent, the request would fail. The value is therefore below the
+     * shortest common idle timeout of servers (5 s).
      */
     private static final long FRESH_NANOS = 2_000_000_000L;
 
@@ -138,7 +139,7 @@ public final class EndpointSearch {
         return headAsksToClose;
     }
 
-    /** Returns whether the outgoing request allows other clients to reuse the connection afterwards. */
+    /** Returns whether the endpoint connection is expected to return to the shared pool after this request. */
     public boolean expectsPooling() {
         return expectsPooling;
     }
@@ -177,8 +178,9 @@ public final class EndpointSearch {
     }
 
     /**
-     * Starts an attempt on an endpoint connection that is reserved for this client because the client may have
-     * authenticated on it. Returns that connection, or null if there is none.
+     * Takes an endpoint connection from {@code bound} and starts an attempt on it. Returns null if there is no usable
+     * connection to this application. The client may have logged in on such a connection, for example with NTLM, so it
+     * is preferred to any other.
      */
     BoundConnections.@Nullable Connection takeBound(@Nullable BoundConnections bound) {
         if (bound == null) {
@@ -200,7 +202,10 @@ public final class EndpointSearch {
         return !race.isEmpty();
     }
 
-    /** If the request failed for lack of a local port, schedules another try and returns true. */
+    /**
+     * Schedules another connection attempt if connecting failed because this machine ran out of local ports. Returns
+     * whether an attempt was scheduled.
+     */
     boolean awaitPort(Consumer<Endpoint> tryAgain) {
         return ports.await(connectTimeout, tryAgain);
     }
@@ -230,7 +235,10 @@ public final class EndpointSearch {
         return resources.context().snapshot().upstreams().get(upstream().name());
     }
 
-    /** See {@link TreeRetryPolicy#read}. */
+    /**
+     * Checks whether a child load balancer has handed the request back so that it can be retried elsewhere. See {@link
+     * TreeRetryPolicy#read}.
+     */
     @Nullable
     DeclineReason declined(ResponseHead head, HeaderEdits edits) {
         return treeRetry.read(head, edits);
@@ -282,7 +290,7 @@ public final class EndpointSearch {
         return needsNew;
     }
 
-    /** Returns the longest time for which a connection may have been idle if this request is to use it. */
+    /** Returns the maximum idle time of a pooled connection that this request may use. */
     long maxIdleNanos() {
         return request.repeatable() ? Long.MAX_VALUE : FRESH_NANOS;
     }
@@ -349,7 +357,10 @@ public final class EndpointSearch {
         return last != null && attempt.isSlow(last.endpoint(), nowNanos - last.begunNanos(), race.size());
     }
 
-    /** Records that a connection ended before its response. Returns the endpoint to reconnect to, or null to try the next endpoint. */
+    /**
+     * Records that the endpoint connection closed before a response arrived. Returns the same endpoint if it should be
+     * retried on a new connection, or null if the next endpoint should be tried.
+     */
     @Nullable
     Endpoint lost(EndpointStream connection) {
         Endpoint endpoint = attempt.endpoint();

@@ -56,8 +56,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Exchange {
     /**
-     * How long to delay a request head while waiting for the {@linkplain BodyStart start of its body}, which most
-     * clients send immediately.
+     * How long to wait for the {@linkplain BodyStart first bytes of the request body} before forwarding the head
+     * without them. Those bytes show whether the endpoint connection can safely be reused. Most clients send them
+     * immediately.
      */
     private static final long BODY_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -77,10 +78,16 @@ public final class Exchange {
     /** Whether the request's forwarding headers are trusted. */
     private boolean trusted;
 
-    /** Set while the request waits for a filter, for valid routes or for the {@link RequestPacer}. */
+    /**
+     * The suspended request, or null if it is not suspended. A request can be suspended by a filter, by the {@link
+     * RequestPacer}, or until outdated routes have been refreshed.
+     */
     private @Nullable HeldRequest held;
 
-    /** The exchange whose response a filter is waiting for; see {@link #runningSubrequest}. */
+    /**
+     * The exchange of a subrequest that a filter has sent, for example to an authentication server. It may already have
+     * ended, so read it through {@link #runningSubrequest}.
+     */
     private @Nullable Exchange subrequest;
 
     /**
@@ -95,8 +102,8 @@ public final class Exchange {
     private @Nullable EndpointStream endpoint;
 
     /**
-     * Whether the response started before the request was completely sent, in which case the connection cannot be
-     * reused. Updated for each response head.
+     * Whether the endpoint began to respond before it had been sent the whole request. If so, its connection cannot be
+     * reused.
      */
     private boolean answeredEarly;
 
@@ -781,9 +788,9 @@ public final class Exchange {
     }
 
     /**
-     * Gives up on the endpoint if its host is unreachable or the application's retry timeout has expired. Otherwise the
-     * exchange keeps waiting, because the endpoint may still be processing the request. Returns whether the endpoint
-     * was abandoned.
+     * Decides whether to keep waiting for an endpoint that has not responded yet. If its host is unreachable or the
+     * application's retry timeout has expired, the request is retried on another endpoint where possible. Returns true
+     * if the request was retried or failed, and false if it keeps waiting.
      */
     private boolean leftEndpoint(EndpointStream from) {
         if (progress.responseStarted() || progress.hasInterims() || from.answering()) {
@@ -807,7 +814,10 @@ public final class Exchange {
         return false;
     }
 
-    /** Ends the exchange if a trusted proxy has forwarded it for a banned client. */
+    /**
+     * Ends the exchange if its client is banned. This applies only to clients behind a trusted proxy, whose connection
+     * cannot simply be closed because other clients share it.
+     */
     public void endForwarded(Predicate<InetAddress> banned) {
         if (accounting.isForwardedFor(banned)) {
             fail(LocalReply.BANNED);

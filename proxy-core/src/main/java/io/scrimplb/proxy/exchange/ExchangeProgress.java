@@ -16,7 +16,9 @@ final class ExchangeProgress {
 
     private final StallTimer watch = new StallTimer();
 
-    /** Measures how long the client has not read any of the response, even if it is still sending. */
+    /**
+     * Measures the time since the client last read any of the response. Sending request data does not reset this timer.
+     */
     private final StallTimer unread = new StallTimer();
 
     private final MinimumRate rate = new MinimumRate();
@@ -70,8 +72,9 @@ final class ExchangeProgress {
         if (!responseStarted && interims > MAX_INTERIMS) {
             return LocalReply.BAD_RESPONSE;
         }
-        // Measure how long the exchange has been stalled. During an upload with no response yet, reads by the client do
-        // not count as progress, because it can only be reading responses to other requests.
+        // Measure the time since the last progress. Data that the client reads normally counts as progress. Ignore it
+        // during an upload whose response has not started, because that data must belong to other requests on the same
+        // connection.
         long still = watch.still(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
         boolean clientReads = responseStarted && !client.isWritable();
         if (!clientReads) {

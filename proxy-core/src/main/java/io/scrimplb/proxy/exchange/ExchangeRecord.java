@@ -94,7 +94,10 @@ public final class ExchangeRecord {
         return forwarded ? address : null;
     }
 
-    /** Returns the address that a trusted peer has forwarded, or else the address of the peer. */
+    /**
+     * Returns the client's address. If the request came through a trusted proxy, this is the address that the proxy
+     * reported.
+     */
     InetAddress clientAddress() {
         return Objects.requireNonNull(address);
     }

@@ -114,8 +114,8 @@ final class FilterRunner extends ParsedRequest {
     }
 
     /**
-     * Removes the identity headers that the sender may not supply. This runs before any filter, condition or balancing
-     * policy reads the request.
+     * Removes headers that name an authenticated user, unless the sender is trusted to set them. This must happen
+     * before any filter, condition or balancing policy can read a forged value.
      */
     private void removeIdentity() {
         ProxyTrust trust = snapshot().trust();
@@ -178,7 +178,10 @@ final class FilterRunner extends ParsedRequest {
         return held;
     }
 
-    /** Returns the proxy's own reply to a request that is neither forwarded nor suspended. */
+    /**
+     * Returns the reply with which a filter or the proxy has answered the request, or null if the request is to be
+     * forwarded or is suspended.
+     */
     @Nullable
     LocalReply reply() {
         return reply;
@@ -247,7 +250,11 @@ final class FilterRunner extends ParsedRequest {
         return target == null || target.path() == null ? null : target.path().text();
     }
 
-    /** Begins or continues the {@link DestinationCheck} of a request that has passed the filters of its route. */
+    /**
+     * Runs the access checks for the path that will actually be served, which may differ from the requested path (see
+     * {@link DestinationCheck}). Called after the route's filters, and again whenever a suspended check resumes.
+     * Returns whether the request may be forwarded.
+     */
     private boolean passesDestination(Route found) {
         RequestFacts known = facts();
         if (known.destination == null) {
@@ -308,7 +315,10 @@ final class FilterRunner extends ParsedRequest {
         return own == null;
     }
 
-    /** Gives the remaining, skipped filters a chance to modify the reply. */
+    /**
+     * Called when a filter has answered the request. Lets the later filters of the chain, starting at index {@code
+     * from}, make their usual response changes, such as adding headers.
+     */
     private void prepareReply(FilterChain chain, int from) {
         for (int i = from; i < chain.size(); i++) {
             try {

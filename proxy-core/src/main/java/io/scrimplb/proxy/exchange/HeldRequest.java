@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that is suspended while waiting for a filter or for valid routes, together with the position at which it
- * resumes. All methods except {@link #resume} must be called on its event loop.
+ * A suspended request, for example one whose filter is waiting for an authentication server. It remembers where in the
+ * filter chain to continue. All methods except {@link #resume} must be called on the request's event loop.
  */
 final class HeldRequest implements SuspendedRequest {
     private final Loop loop;
@@ -51,7 +51,10 @@ final class HeldRequest implements SuspendedRequest {
         route = found;
     }
 
-    /** Sets what {@link #resume} runs. Call it in the same task of the event loop that suspended the request. */
+    /**
+     * Sets the callback that {@link #resume} will schedule. Call this before returning to the event loop, because the
+     * request may be resumed in the very next task.
+     */
     void onResume(Consumer<RequestFilter> action) {
         continuation = action;
     }
@@ -88,7 +91,10 @@ final class HeldRequest implements SuspendedRequest {
         return Objects.requireNonNull(head);
     }
 
-    /** Charges the memory of a subrequest to this request's client. */
+    /**
+     * Records the subrequest that this request is waiting for. The subrequest's memory is then counted as part of this
+     * request's.
+     */
     void awaits(SubrequestStream asking) {
         question = asking;
     }

@@ -139,7 +139,7 @@ public final class OutgoingRequest {
         }
     }
 
-    /** Records that the head and the kept part of the body are being sent to an endpoint. */
+    /** Records the time at which the request head, and any body bytes buffered with it, are sent to an endpoint. */
     void markSent(long nowNanos) {
         endNanos = nowNanos;
     }
@@ -150,7 +150,10 @@ public final class OutgoingRequest {
         return recordPart(take(in, allocator), nowNanos);
     }
 
-    /** Like {@link #nextPart}, but ends a body that lasts until the end of the client's stream. */
+    /**
+     * Ends the body when the client ends its HTTP/2 or HTTP/3 stream. Like {@link #nextPart}, returns the bytes that
+     * the caller has to send, or null if there are none.
+     */
     @Nullable
     ByteBuf lastPart(byte[] trailers, ByteBufAllocator allocator, long nowNanos) {
         return recordPart(body.end(trailers, allocator), nowNanos);
@@ -235,7 +238,10 @@ public final class OutgoingRequest {
         return kept && (untouched || repeatable());
     }
 
-    /** Returns whether more of the body has been sent than the bytes that arrived together with the head. */
+    /**
+     * Returns whether the client has continued the body since the head was forwarded. Body bytes that arrived together
+     * with the head do not count.
+     */
     boolean moreSent() {
         return moreSent;
     }

@@ -63,8 +63,8 @@ public final class RequestFacts {
     DestinationCheck destination;
 
     /**
-     * Whether the request only asks which path would be served after rewrites and index files. This kind of query skips
-     * the access filters, so it must never reach an application.
+     * Whether this is an internal query that asks a file server or child load balancer which path it would serve. Such
+     * a query skips the access filters, so it must never reach an application.
      */
     boolean isQuestion;
 
@@ -90,8 +90,8 @@ public final class RequestFacts {
     byte @Nullable [] forwardedClient;
 
     /**
-     * The address that replaces a trusted peer's {@code X-Forwarded-For} list, or null to append the peer's address to
-     * the list.
+     * The client address to send as the only entry of {@code X-Forwarded-For}, used within a tree of load balancers. If
+     * null, the header is built in the usual way.
      */
     byte @Nullable [] treeClient;
 

@@ -51,8 +51,9 @@ final class RequestRouter {
     }
 
     /**
-     * Returns the route for an ambiguous path, provided that all its interpretations select the same route. For
-     * example, the application at {@code /public} must not receive a path that it might interpret as {@code /admin}.
+     * Finds the route for a path that applications may interpret in several ways. Rejects the request and returns null
+     * unless all interpretations lead to the same route. Otherwise {@code /public/..;/admin} could take the route for
+     * {@code /public} and then be served as {@code /admin}.
      */
     private @Nullable Route matchAllReadings(RequestHead head, RouteTable routes) {
         Route found = match(head, head.path().decoded(), routes);
@@ -71,13 +72,14 @@ final class RequestRouter {
     }
 
     /**
-     * Finds the route for one interpretation of the path.
+     * Finds the route for one interpretation of the request's path.
      *
-     * <p>ACME challenges skip a route for {@code /.well-known}, because its application could use them to obtain a
-     * certificate for the whole host. They go to a route for the challenge path itself, or else to the route for {@code
-     * /}.
+     * <p>ACME challenges are a special case. Whoever answers them can obtain a certificate for the whole host, so a
+     * route for just {@code /.well-known} does not receive them. They go to a route for the challenge path itself, or
+     * else to the route for {@code /}.
      *
-     * <p>Challenges always reach this method, because the router's fast path excludes any path containing {@code /.}.
+     * <p>A challenge cannot bypass this rule through the router's fast path, which excludes any path containing {@code
+     * /.}.
      */
     private static @Nullable Route match(RequestHead head, String path, RouteTable routes) {
         Route found = routes.match(head, path);

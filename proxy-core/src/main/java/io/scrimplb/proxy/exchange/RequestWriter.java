@@ -204,9 +204,10 @@ public final class RequestWriter {
     }
 
     /**
-     * Appends a trusted peer's address to its forwarding headers, and adds any forwarding headers that are missing.
+     * Writes the {@code X-Forwarded-*} headers for a request from a trusted proxy. The proxy's address is appended to
+     * {@code X-Forwarded-For}, and the other headers are added only if they are missing.
      *
-     * @param client an address that replaces the whole address list, or null to keep the list
+     * @param client if not null, this address is sent as the only entry of {@code X-Forwarded-For}
      */
     private static void extendForwarding(RequestHead head, ClientPeer peer, byte @Nullable [] client, HeadBuffer out) {
         HeaderLines lines = head.lines;

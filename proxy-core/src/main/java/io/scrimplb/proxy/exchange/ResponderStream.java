@@ -26,9 +26,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a {@link Responder} to act as the endpoint of an exchange. The responder runs in separate event loop tasks,
- * called turns. As with a real socket, the exchange therefore never gets a response while it is still inside a call to
- * this stream.
+ * Lets a {@link Responder}, which answers requests inside the proxy, act as the endpoint of an exchange.
+ *
+ * <p>The exchange expects responses to arrive asynchronously, as they do from a socket. The responder therefore runs in
+ * separate event loop tasks, called turns, and never responds from inside a call that the exchange makes.
  */
 public final class ResponderStream implements EndpointStream {
     /** Maximum number of request bytes buffered for the responder before backpressure is applied to the client. */
@@ -48,7 +49,7 @@ public final class ResponderStream implements EndpointStream {
     private final long infoBytes;
     private final MessageBody response = new MessageBody();
 
-    /** Null when the call has closed. */
+    /** The exchange that is being answered, or null once the response has completed or been aborted. */
     private @Nullable Exchange exchange;
 
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
@@ -106,8 +107,8 @@ public final class ResponderStream implements EndpointStream {
     }
 
     /**
-     * Runs the responder's cleanup if the call has closed. Otherwise, schedules an event loop task if one of the
-     * responder's callbacks is ready to run.
+     * Schedules the responder's read or write callback if it can now make progress. If the request has ended, runs the
+     * responder's cleanup instead.
      */
     private void settle() {
         if (inTurn) {

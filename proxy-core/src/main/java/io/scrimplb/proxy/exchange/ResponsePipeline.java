@@ -79,7 +79,7 @@ final class ResponsePipeline implements ResponseStage.Response {
     /** Frames the transformed body for the client. */
     private final MessageBody framing = new MessageBody();
 
-    // The head that the stages see.
+    // The status and headers of the response, as exposed to the response stages.
     private int status;
     private @Nullable ErrorCause cause;
     private List<HttpHeader> headers = List.of();
@@ -215,7 +215,10 @@ final class ResponsePipeline implements ResponseStage.Response {
         }
     }
 
-    /** Returns the framing of the transformed body, which the caller has to end after {@link Step#FINISH}. */
+    /**
+     * Returns the encoder that frames the transformed body for the client, for example in chunks. After {@link
+     * Step#FINISH}, the caller must use it to end the body.
+     */
     MessageBody framing() {
         return framing;
     }

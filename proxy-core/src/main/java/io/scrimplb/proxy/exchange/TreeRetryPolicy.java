@@ -18,7 +18,7 @@ final class TreeRetryPolicy {
     private final Attempt attempt;
     private final OutgoingRequest request;
 
-    /** Whether the request came from a parent, which may retry it elsewhere. */
+    /** Whether the request came from a parent load balancer, which may be able to retry it on another child. */
     private boolean fromParent;
 
     /**
@@ -55,9 +55,11 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Returns the error reply for a failed request. If the request came from a parent load balancer, a header is added
-     * that lets the parent try another child. The header is omitted if an endpoint received the request and this load
-     * balancer has already retried it.
+     * Returns the error reply for a failed request. A reply to a parent load balancer gets a header that allows the
+     * parent to try another child.
+     *
+     * <p>Retries must not multiply across the levels of a tree. The header is therefore omitted if the request reached
+     * an endpoint and has already been retried here.
      */
     LocalReply reply(LocalReply failure) {
         if (!fromParent) {
@@ -70,10 +72,10 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Checks whether a response indicates that a child declined the request.
+     * Checks whether a response means that a child load balancer could not serve the request and is handing it back.
      *
      * @param edits the response header edits, to which all filters have already contributed
-     * @return the reason if the request should be retried on another endpoint, otherwise null
+     * @return the child's reason if the request should be retried on another endpoint, otherwise null
      */
     @Nullable
     DeclineReason read(ResponseHead head, HeaderEdits edits) {

@@ -18,7 +18,7 @@ final class UpgradedExchange implements ByteRelay.Events {
     private final Attempt attempt;
     private final ExchangeRecord accounting;
 
-    /** Takes over responsibility for ending the attempt and the record. */
+    /** Takes ownership of {@code attempt} and {@code accounting}, and ends both when the upgraded connection closes. */
     UpgradedExchange(ClientStream client, Attempt attempt, ExchangeRecord accounting) {
         this.client = client;
         this.attempt = attempt;

@@ -34,10 +34,11 @@ public final class ChildRewrites {
     private ChildRewrites() {}
 
     /**
-     * Returns the rewrites that a child announces to its parents for an application.
+     * Returns the path rewrites that this load balancer reports to its parents for an application. They include its own
+     * rewrites and those of the load balancers below it.
      *
-     * @param maxChars the maximum combined length of a replacement's two paths
-     * @return at most {@link #MAX_PREFIXES} replacements; empty if the application never changes a path
+     * @param maxChars the maximum combined length of a rewrite's old and new prefix
+     * @return at most {@link #MAX_PREFIXES} prefix replacements; empty if the application never changes a path
      */
     public static Optional<Rewrites> describe(UpstreamSpec application, int maxChars) {
         boolean rewritesPaths = application.filters().stream()
@@ -59,8 +60,9 @@ public final class ChildRewrites {
     }
 
     /**
-     * Returns the path prefix replacements announced by the endpoints that are child load balancers. A request can be
-     * rewritten here first and then again by a child, so the result also includes each such combination.
+     * Returns the prefix rewrites that the child load balancers among {@code endpoints} have reported. A path may be
+     * rewritten twice, so they are also combined with the rewrites in {@code filters}. For example, if this proxy maps
+     * {@code /a} to {@code /b} and a child maps {@code /b} to {@code /c}, the result includes {@code /a} to {@code /c}.
      */
     static Rewrites below(List<FilterSpec> filters, List<EndpointSpec> endpoints) {
         List<Replacement> all = new ArrayList<>();
@@ -91,7 +93,10 @@ public final class ChildRewrites {
         });
     }
 
-    /** Composes a replacement with a replacement at a lower level. The result is empty if no path matches both. */
+    /**
+     * Returns the single prefix rewrite that has the same effect as applying {@code first} and then {@code next}. The
+     * stream is empty if {@code next} matches no path that {@code first} produces.
+     */
     private static Stream<Replacement> combine(Replacement first, Replacement next) {
         String produced = RequestPath.bare(first.to());
         String expected = RequestPath.bare(next.from());
@@ -124,7 +129,8 @@ public final class ChildRewrites {
     }
 
     /**
-     * Compiles replacements into the form used by conditional filters.
+     * Compiles the prefix rewrites reported by child load balancers, so that conditional filters can treat them like
+     * local rewrites.
      *
      * @throws IllegalArgumentException if a path is invalid
      */

@@ -30,7 +30,10 @@ public final class ClientRates {
     /** Time between two calls of {@link #report}. */
     public static final Duration REPORT_PERIOD = Duration.ofMillis(100);
 
-    /** Maximum number of clients per report. All tenants together may use half of the entries. */
+    /**
+     * Maximum number of clients in one usage report to the other load balancers. The rate limits of tenants may fill at
+     * most half of a report, so that they cannot crowd out the other limits.
+     */
     public static final int MAX_REPORTED = 1024;
 
     /** Maximum number of clients tracked at once. Beyond this, the least active clients are evicted. */
@@ -39,8 +42,8 @@ public final class ClientRates {
     private static final int CLIENTS_OF_TENANT = 8_192;
 
     /**
-     * Limits the backlog of usage that has not yet been reported to other load balancers. A table's backlog holds at
-     * most {@code buckets / UNREPORTED_PART} clients.
+     * Determines how many clients can have requests that are not yet reported to the other load balancers. The maximum
+     * is the number of token buckets divided by this value.
      */
     private static final int UNREPORTED_PART = 16;
 
@@ -52,7 +55,11 @@ public final class ClientRates {
      */
     public record Usage(long limit, long client, int requests) {}
 
-    /** @param tenant empty for the main table */
+    /**
+     * The token buckets of one tenant's rate limits, and the usage that has yet to be reported to other load balancers.
+     *
+     * @param tenant the tenant's name, or empty for the limits that belong to no tenant
+     */
     record Table(String tenant, TokenBuckets buckets, UnreportedUsage unreported) {}
 
     private record InForce(Map<Long, RateLimit> limits, List<Table> tables) {}
@@ -90,7 +97,10 @@ public final class ClientRates {
     }
 
     /**
-     * @param place distinguishes this limit from identical limits; must be the same on all load balancers
+     * Creates a rate limit.
+     *
+     * @param place identifies where the limit is configured, so that two limits with equal settings count separately;
+     *     must be the same on all load balancers
      * @throws IllegalArgumentException if the spec is invalid
      */
     public RateLimit newLimit(String place, RateLimitSpec spec) {
@@ -112,7 +122,7 @@ public final class ClientRates {
         return table;
     }
 
-    /** Sets the limits that are in force. */
+    /** Sets the rate limits of the current configuration, whose usage is exchanged with the other load balancers. */
     public void use(List<RateLimit> limits) {
         boolean had = hasLimits();
         Map<Long, RateLimit> byId = new HashMap<>();
@@ -129,7 +139,8 @@ public final class ClientRates {
     }
 
     /**
-     * Removes and returns the unreported usage of up to {@link #MAX_REPORTED} clients. Must not be called concurrently.
+     * Returns the request counts to send to the other load balancers, and resets those counts. One call covers up to
+     * {@link #MAX_REPORTED} clients. Must not be called concurrently.
      */
     public List<Usage> report() {
         record Waiting(UnreportedUsage usage, int clients) {}

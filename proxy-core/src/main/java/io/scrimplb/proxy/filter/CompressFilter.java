@@ -2,7 +2,10 @@ package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.spec.CompressSpec;
 
-/** Asks for compression of the response, or forbids it. The exchange compresses after all other stages. */
+/**
+ * Enables or forbids compression of the response. The compression itself happens later, after all other changes to the
+ * response.
+ */
 record CompressFilter(CompressSpec spec) implements ResponseFilter {
 
     @Override

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /** A compiled {@link Condition}. Immutable. */
 final class ConditionMatcher {
     /**
-     * A segment with this suffix is a script. The server runs it, and passes it the rest of the path as an argument.
+     * The file extension of scripts. For a path such as {@code /a.php/b.css}, the server runs {@code a.php} and passes
+     * it the rest as an argument.
      */
     private static final String SCRIPT = ".php";
 
@@ -40,8 +41,8 @@ final class ConditionMatcher {
     /** How strictly a request is compared with the condition. */
     enum Reading {
         /**
-         * Also matches spellings that some applications treat as equivalent, such as upper and lower case. Used for the
-         * {@code when} condition of a filter that protects the application.
+         * Also matches spellings that some applications treat as equivalent. Used for the {@code when} condition of a
+         * protective filter, so that a client cannot avoid a login for {@code /admin} by requesting {@code /ADMIN}.
          */
         BROAD,
         /**
@@ -101,10 +102,11 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns a copy of this condition with different prefixes and exact paths.
+     * Returns a copy of this condition in which {@code change} has been applied to each path prefix and exact path.
      *
-     * @param change returns the replacement for a prefix or an exact path, or null to drop it
-     * @return null if the condition has no paths, or if all its prefixes or all its exact paths were dropped
+     * @param change returns the new path, or null to drop the path
+     * @return the copy, or null if the condition has no paths. Also null if the list of prefixes or of exact paths
+     *     became empty, because an empty list would match every request
      */
     @Nullable
     ConditionMatcher withPaths(Function<String, @Nullable String> change) {
@@ -172,8 +174,9 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether an {@linkplain RequestPath#aliases alias} of a path matches the prefixes and exact paths. Only a
-     * {@link Reading#BROAD} condition considers aliases.
+     * Returns whether this condition's paths match {@linkplain RequestPath#aliases another name} for the resource at
+     * {@code path}. For example, a condition for {@code /admin} then also covers {@code /index.php/admin}. Always false
+     * unless the matching mode is {@link Reading#BROAD}.
      */
     boolean fitsAlias(RequestPath path, int reach) {
         if (!lenient || (prefixes.isEmpty() && exactPaths.isEmpty())) {
@@ -187,7 +190,10 @@ final class ConditionMatcher {
         return false;
     }
 
-    /** Returns how much of a path can affect matching against this condition. See {@link RequestPath#reach}. */
+    /**
+     * Returns how many leading bytes of {@code path} must be examined to match it against this condition. See {@link
+     * RequestPath#reach}.
+     */
     int reach(RequestPath path) {
         return Math.max(path.reach(prefixes), path.reach(exactPaths));
     }
@@ -237,8 +243,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether some application may ignore the end of a fully decoded path when it determines which file is
-     * requested.
+     * Returns whether the name of the requested file may end before the end of {@code path}, which must be fully
+     * decoded. For example, {@code /a.php/b.css} and {@code /a;b.css} may not refer to a CSS file at all.
      */
     private static boolean mayEndEarlier(String path) {
         byte[] bytes = path.getBytes(ISO_8859_1);
@@ -255,8 +261,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether the requested file has one of the suffixes. That file is the first script in the path, or else
-     * the last segment.
+     * Returns whether the file that {@code path} refers to has one of the configured suffixes. This is normally the
+     * last segment, but in {@code /a.php/b.css} it is the script {@code a.php}.
      */
     private boolean resourceHasSuffix(String path) {
         int script = path.toLowerCase(Locale.ROOT).indexOf(SCRIPT + "/");
@@ -265,8 +271,8 @@ final class ConditionMatcher {
 
     private boolean anyNameHasSuffix(String path, boolean colonEndsName) {
         int start = 0;
-        // The end of the current name, excluding trailing blanks, which some applications ignore. A BROAD condition
-        // also excludes trailing dots.
+        // The index at which the current file name ends. Trailing blanks do not count, because some applications ignore
+        // them. In lenient mode, trailing dots do not count either.
         int end = 0;
         byte[] bytes = path.getBytes(ISO_8859_1);
         for (int i = 0; i <= bytes.length; i++) {
@@ -311,8 +317,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether a path may reach the same resource as {@code exact}. Many frameworks ignore a trailing slash, and
-     * a script also handles the paths below it.
+     * Returns whether an application may serve the same resource for {@code path} as for {@code exact}. For example,
+     * many frameworks treat {@code /a/} like {@code /a}, and {@code /a.php/b} runs {@code /a.php}.
      */
     private static boolean leadsTo(String path, String exact) {
         return RequestPath.bare(path).equalsIgnoreCase(RequestPath.bare(exact))

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * protected content through a public path.
  */
 final class ConditionalFilter implements RequestFilter {
-    /** Rejects a request whose path matches the condition under some interpretations but not others. */
+    /**
+     * Rejects a request with an ambiguous path. Used when the decision to run the filter would depend on how the
+     * application interprets the path.
+     */
     private static final RequestFilter REFUSAL = request -> RequestPath.AMBIGUOUS;
 
     private final RequestFilter filter;
@@ -61,9 +64,9 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * A rewrite in the same application that replaces a prefix of the path.
+     * A path prefix rewrite of the application to which this filter belongs.
      *
-     * @param ofAllPaths whether it applies to the whole application, rather than only to paths that a condition selects
+     * @param ofAllPaths false if the rewrite has a {@code when} condition that limits it to certain paths
      */
     record PrefixRewrite(RewriteFilter filter, boolean ofAllPaths) {}
 
@@ -82,8 +85,8 @@ final class ConditionalFilter implements RequestFilter {
         if (protects) {
             forDestination.add(new Rule(written.when, exceptionsAfter(rewrites)));
         }
-        // Extend the filter to the rewritten paths, unless it only sets headers. A header may grant a privilege, so it
-        // must not be set on more paths than were configured.
+        // A restriction on a path must also cover the path to which it is rewritten. Header filters are not extended in
+        // this way: a header may grant a privilege, so it must be set only on the configured paths.
         if (spec.filter().protection() != Protection.NONE) {
             rewrites.forEach(rewrite -> addRuleAfter(rewrite.filter()));
         }
@@ -161,14 +164,15 @@ final class ConditionalFilter implements RequestFilter {
         }
     }
 
-    /** Whether the filter applies to a request as the client sent it. */
+    /** Returns whether the filter's conditions match the original request, before any rewrite. */
     boolean isAppliedTo(ParsedRequest request) {
         return judge(request).equals(applies);
     }
 
     /**
-     * Returns the filter to run for a request that will actually be served from the path {@code destination}, or null
-     * if none is needed. Always returns null if the wrapped filter does not protect the application.
+     * Evaluates the conditions against {@code destination}, the path that will actually be served, for example after a
+     * rewrite. Returns the filter to run, or null if none is needed. Only protective filters, such as logins and
+     * limits, are evaluated in this way; for all others the result is null.
      */
     @Nullable
     RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
@@ -184,7 +188,10 @@ final class ConditionalFilter implements RequestFilter {
         return found;
     }
 
-    /** Returns the wrapped filter if it applies to a request that the proxy itself makes, or else null. */
+    /**
+     * Evaluates the conditions for a request that the proxy itself makes, such as a health check. Returns the wrapped
+     * filter if they match, and null otherwise.
+     */
     @Nullable
     RequestFilter forOwnRequest(RequestHead head, InetAddress client) {
         return judge(written, head, client, false, head.path()).equals(applies) ? filter : null;
@@ -218,8 +225,9 @@ final class ConditionalFilter implements RequestFilter {
         if (mismatch != null) {
             return new Verdict(null, mismatch);
         }
-        // One element per "unless" condition: the verdict to use if the condition's paths also match. An element stays
-        // null if its condition cannot exempt this request.
+        // Check everything except the paths of each "unless" condition first, because that does not depend on how the
+        // path is interpreted. Store null if the condition fails, and otherwise the verdict to use if its paths match
+        // too.
         @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
         int reach = rule.when.reach(path);
         for (int i = 0; i < exemptions.length; i++) {

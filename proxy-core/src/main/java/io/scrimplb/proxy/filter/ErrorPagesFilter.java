@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
 
     /**
-     * The {@code Server} header value that marks an error from a plain file server, which has no error pages of its
-     * own.
+     * The {@code Server} header value with which Scrimp LB's file server marks its error responses. The file server has
+     * no error pages, so this filter supplies them.
      */
     public static final String FILE_SERVER = "scrimp-files";
 

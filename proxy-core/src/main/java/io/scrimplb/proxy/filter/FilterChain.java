@@ -53,41 +53,47 @@ public final class FilterChain {
     static final int MAX_SUFFIXES = 128;
 
     /**
-     * Limit on the number of protected paths multiplied by the number of rewrites. It bounds the work of computing the
-     * rewritten forms of all protected paths, which must be protected too.
+     * Maximum number of combinations of a restricted path and a rewrite in one route. A filter that restricts a path
+     * must also cover what each rewrite turns that path into, so every combination costs work.
      */
     static final int MAX_REWRITTEN_PATHS = 4096;
 
     /**
-     * The length in bytes assumed for rewritten path prefixes when not all rewrites are known. It equals the maximum
-     * length of a route's path.
+     * The assumed length in bytes of the longest rewritten prefix if some rewrites are unknown, for example because a
+     * child load balancer did not report them all. It equals the maximum length of a route's path.
      */
     private static final int UNKNOWN_REWRITE_REACH = 1024;
 
     /**
-     * An empty chain, used as the remainder once a request has passed all filters of its route. A route without filters
-     * uses null instead.
+     * A chain with no filters. It is a placeholder for requests that have no filters left to run. A route without
+     * filters uses null instead.
      */
     public static final FilterChain EMPTY = new FilterChain(List.of(), List.of(), List.of(), true);
 
     /**
-     * Represents every {@code respond} filter that blocks a path when the access restrictions of two chains are
-     * compared. Such filters then count as equal even if they send a different status or text.
+     * A placeholder for any {@code respond} filter that blocks a path. Substituting it before two chains are compared
+     * ensures that a changed status or text does not look like a new access restriction.
      */
     private static final FilterSpec CLOSED = new RespondSpec(403, "", RespondSpec.PLAIN_TEXT, "");
 
     private final RequestFilter[] filters;
 
-    /** The unwrapped filters, keyed by spec, so that a filter keeps its state when other filters change. */
+    /**
+     * The filter instances for each spec, without their conditions. The next version of this chain reuses them, so that
+     * an unchanged filter keeps its state.
+     */
     private final Map<FilterSpec, List<RequestFilter>> bySpec = new HashMap<>();
 
     /**
-     * The protection that the application may rely on: the specs that control access, and the names of the request
-     * headers that are replaced or removed.
+     * The security measures of this chain, used to detect whether a new configuration is stricter. The set contains the
+     * spec of each access filter, and the name of each request header that a filter replaces or removes.
      */
     private final Set<Object> protection = new HashSet<>();
 
-    /** The filters that protect only some paths. */
+    /**
+     * The protective filters whose conditions depend on the path, such as a login that is required only for {@code
+     * /admin}.
+     */
     private final List<ConditionalFilter> pathProtection = new ArrayList<>(0);
 
     /** The filters that control access. */
@@ -95,7 +101,10 @@ public final class FilterChain {
 
     private final List<ConditionalFilter.PrefixRewrite> rewrites;
 
-    /** Whether {@link #rewrites} is complete. If it is not, any prefix may be rewritten to any other. */
+    /**
+     * Whether {@link #rewrites} is complete. It may not be if a child load balancer has reported only some of its
+     * rewrites. Access checks must then assume that any path can be rewritten to any other.
+     */
     private final boolean knowsAllRewrites;
 
     private final boolean readsPath;
@@ -193,7 +202,8 @@ public final class FilterChain {
     }
 
     /**
-     * Returns an identifier that distinguishes equal filters from each other, and is the same on all load balancers.
+     * Returns an ID for a filter that is the same on all load balancers, so that they can share a rate limit's counts.
+     * {@code index} distinguishes filters of one application that have equal specs.
      */
     private static String place(String application, int index, FilterSpec spec) {
         String place = application + " " + index;
@@ -347,8 +357,8 @@ public final class FilterChain {
     }
 
     /**
-     * Returns a chain that rejects all requests. It replaces a chain with an invalid filter, which may have been
-     * protecting the application.
+     * Returns a chain that rejects all requests, for an application that has an invalid filter. Simply skipping that
+     * filter would be unsafe, because it might be an access check.
      */
     public static FilterChain refusing() {
         FilterChain chain = new FilterChain(List.of(request -> LocalReply.BAD_FILTER), List.of(), List.of(), false);
@@ -358,7 +368,8 @@ public final class FilterChain {
     }
 
     /**
-     * Returns whether this chain provides any protection that another chain lacks.
+     * Returns whether this chain has a security measure that {@code others} lacks. A security measure is an access
+     * filter, or the replacement or removal of a request header.
      *
      * @param others the other chain, or null for no filters
      */
@@ -376,8 +387,8 @@ public final class FilterChain {
     }
 
     /**
-     * Applies only the rewrite filters, to determine a request's destination. Returns the reply if a rewrite ends the
-     * request, otherwise null.
+     * Runs only the rewrite filters, to find out which path the application would receive. Returns null unless a
+     * rewrite answers the request itself, for example with a redirect.
      */
     public @Nullable LocalReply applyRewrites(ParsedRequest request) {
         for (RequestFilter each : filters) {
@@ -412,15 +423,18 @@ public final class FilterChain {
         return !accessProtection.isEmpty();
     }
 
-    /** Returns whether any protecting filter applies only to some paths. */
+    /**
+     * Returns whether any protective filter depends on the path, such as a login that is required only for {@code
+     * /admin}.
+     */
     public boolean protectsSomePaths() {
         return !pathProtection.isEmpty();
     }
 
     /**
-     * Adds to {@code to} the filters that protect {@code destination} but have not run for this request. The
-     * destination is the path that is actually served, for example after a rewrite. It may match filters that the
-     * requested path did not.
+     * Finds the protective filters that did not match the requested path but do match {@code destination}, and adds
+     * them to the list {@code to}. The destination is the path that is actually served. For example, a request that is
+     * rewritten to {@code /admin} must still pass the login for {@code /admin}.
      */
     public void addSkippedProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
         for (ConditionalFilter conditional : pathProtection) {

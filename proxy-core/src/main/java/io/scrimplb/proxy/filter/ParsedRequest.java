@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 public abstract class ParsedRequest implements FilteredRequest {
     private static final String FILE_HEADER = LocalContent.FILE_HEADER.toLowerCase(Locale.ROOT);
 
-    /** Casts a request to this class, which every request that the proxy passes to a filter extends. */
+    /** Casts {@code request} to this class. The cast is safe for every request that the proxy passes to a filter. */
     public static ParsedRequest of(FilteredRequest request) {
         return (ParsedRequest) request;
     }
 
-    /** Copies a valid head. */
+    /** Creates an immutable copy of a successfully parsed request head. */
     public static RequestInfo copyOf(RequestHead head, InetAddress client, boolean secure) {
         return new RequestInfo(
                 head.text(0, head.methodEnd),
@@ -52,7 +52,9 @@ public abstract class ParsedRequest implements FilteredRequest {
     }
 
     /**
-     * Returns the request's {@link LocalContent#FILE_HEADER} if it comes from a parent load balancer, otherwise null.
+     * Returns the {@link LocalContent#FILE_HEADER} sent by a parent load balancer. The parent uses this header to list
+     * the paths for which it has checked access, or to ask which path would be served. Returns null if the header is
+     * absent or the sender is not a parent.
      */
     public final @Nullable String checkedByParent() {
         return fromParent() ? head().firstValue(FILE_HEADER) : null;
@@ -75,7 +77,10 @@ public abstract class ParsedRequest implements FilteredRequest {
     /** Sets the pages for the proxy's own errors. */
     public abstract void useErrorPages(ErrorPagesFilter pages);
 
-    /** Whether the request will get a route that is {@linkplain io.scrimplb.proxy.spec.RouteSpec#plain served without a redirect}. */
+    /**
+     * Returns whether the request matches a route that {@linkplain io.scrimplb.proxy.spec.RouteSpec#plain allows plain
+     * HTTP}, and so must not be redirected to HTTPS.
+     */
     public abstract boolean hasPlainRoute();
 
     /** Returns the time of the current event, as a {@link System#nanoTime()} value. */

@@ -50,9 +50,9 @@ final class Preflight implements RequestFilter {
     private Preflight() {}
 
     /**
-     * Returns whether an OPTIONS request can safely be treated as a CORS preflight. It must have no body and must not
-     * ask for a protocol upgrade. A preflight's response has its content removed, and an upgrade would bypass that
-     * step.
+     * Returns whether an OPTIONS request may skip the login as a CORS preflight. The proxy allows that only if it can
+     * keep content from passing in either direction, so the request must have no body and must not ask for a protocol
+     * upgrade.
      */
     static boolean canRestrict(RequestHead head) {
         return !head.upgrade && !head.lines.chunked && head.lines.contentLength <= 0;

@@ -24,9 +24,9 @@ public final class RateLimit {
     private static final long REPORT_NANOS = ClientRates.REPORT_PERIOD.toNanos();
 
     /**
-     * When several load balancers share a limit, a client's bucket holds at least the tokens that accrue in this time.
-     * Peers report their requests in batches, and a late batch could empty a smaller bucket even though the client kept
-     * to the limit.
+     * The minimum size of a token bucket that several load balancers share, expressed as the time needed to fill it.
+     * The load balancers report requests to each other in batches. A late batch could empty a smaller bucket even
+     * though the client kept to the limit.
      */
     private static final long SLACK_NANOS = 3 * REPORT_NANOS;
 

@@ -46,18 +46,18 @@ public interface RequestFilter extends FilterSpec {
     default void validate() {}
 
     /**
-     * Returns whether the behaviour of this filter depends on the request path. If that is true for any filter of an
-     * application, all its filters and the application itself get the
-     * {@linkplain io.scrimplb.proxy.http.RequestPath#normalised normalised} path.
+     * Returns whether this filter's behaviour depends on the request path. If so, the proxy {@linkplain
+     * io.scrimplb.proxy.http.RequestPath#normalised normalises} the path first, so that all of the application's
+     * filters and the application itself see the same path.
      */
     default boolean readsPath() {
         return false;
     }
 
     /**
-     * Returns whether this {@linkplain Protection#ACCESS access filter} also applies to requests that another
-     * application has rewritten to one of this application's paths. Such requests have already passed the other
-     * application's filters.
+     * Returns whether this {@linkplain Protection#ACCESS access filter} also checks requests that arrive through
+     * another application's route. That can happen when two applications share a server, and the other one rewrites a
+     * request to a path that this filter guards. Such requests have already passed the other application's filters.
      */
     default boolean appliesToRewrittenRequests() {
         return true;

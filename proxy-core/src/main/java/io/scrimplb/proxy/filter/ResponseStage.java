@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 @FunctionalInterface
 public interface ResponseStage {
     /**
-     * Called at most once, before the framing is chosen. Resources that need to be released should be acquired only in
-     * a {@link BodyTransformer}.
+     * Called at most once, before the response head is sent. A stage has no cleanup callback, so acquire resources that
+     * need to be released only in a {@link BodyTransformer}.
      */
     void onResponse(Response response);
 

@@ -62,8 +62,9 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /**
-     * Returns a decoded path with its prefix replaced, or null if it has none of the prefixes. The result is empty if
-     * the path equals a prefix that is rewritten to the root.
+     * Applies this rewrite to the path {@code decoded}. Returns null if the path starts with none of the configured
+     * prefixes. The result can be empty: if {@code /app} is rewritten to {@code /}, the path {@code /app} yields an
+     * empty string.
      */
     @Nullable
     String replacePrefix(String decoded) {
@@ -72,8 +73,9 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /**
-     * Returns one variant of a decoded path for each of this filter's prefixes. All variants are rewritten to the same
-     * result. The stream is empty if the path has none of the prefixes.
+     * Returns the path {@code decoded} with its prefix swapped for each configured prefix in turn. For example, with
+     * the prefixes {@code /a} and {@code /b}, the path {@code /a/x} yields {@code /a/x} and {@code /b/x}. The stream is
+     * empty if the path has none of the prefixes.
      */
     Stream<String> underEachPrefix(String decoded) {
         String prefix = prefixOf(decoded);
@@ -149,7 +151,10 @@ final class RewriteFilter implements RequestFilter {
                 newPrefix.length(), prefixes.isEmpty() ? 0 : prefixes.get(0).length());
     }
 
-    /** Whether replacing a prefix turns one decoded path into another, if case is ignored. */
+    /**
+     * Returns whether this filter could rewrite the path {@code from} to the path {@code to}. Both paths must be
+     * percent-decoded. Case is ignored.
+     */
     boolean mayRewrite(String from, String to) {
         return prefixes.stream()
                 .anyMatch(prefix -> RequestPath.isWithin(from, prefix, true)
@@ -174,9 +179,9 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /**
-     * Returns the rest of a path after a prefix. The path is percent-encoded, but the prefix is decoded. The result is
-     * empty or begins with a slash. The caller must have checked that every possible interpretation of the path lies
-     * under the prefix.
+     * Removes {@code prefix} from the start of the path {@code text}. The path is percent-encoded but the prefix is
+     * not, so each escape counts as one character. The result is empty or begins with a slash. The caller must have
+     * checked that every interpretation of the path starts with the prefix.
      */
     private static String after(String text, String prefix) {
         int at = 0;

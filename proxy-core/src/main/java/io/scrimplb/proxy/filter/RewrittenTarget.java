@@ -60,7 +60,7 @@ public final class RewrittenTarget implements ResponseStage {
         return preflight;
     }
 
-    /** Makes the request a {@link #isPreflight preflight}, and returns whether this is the first call. */
+    /** Marks the request as a {@link #isPreflight CORS preflight}. Returns false if it was already marked. */
     boolean markPreflight() {
         boolean first = !preflight;
         preflight = true;
@@ -145,9 +145,9 @@ public final class RewrittenTarget implements ResponseStage {
         if (outside.length() > inside.length()
                 && !sent.equals(Objects.requireNonNull(path).text() + "/")
                 && RequestPath.isWithin(sent, outside, false)) {
-            // Do not add the public prefix twice: the application has already added it, using X-Forwarded-Prefix. A
-            // redirect that only appends a slash to the request's path is excluded above, because it can start with the
-            // prefix by coincidence.
+            // The path already starts with the public prefix, so assume that the application added it from
+            // X-Forwarded-Prefix, and do not add it again. The exception is a redirect that just appends a slash to the
+            // requested path, where the match is a coincidence.
             return sent;
         }
         String mapped = outside + sent.substring(inside.length());

@@ -49,8 +49,8 @@ public final class TokenBuckets {
             if (wait > 0) {
                 return wait;
             }
-            // The bucket and its owner are not updated atomically. At worst, a race charges one request to the wrong
-            // client.
+            // A slot's token state and its client ID are written separately. At worst, a race charges one request to
+            // the wrong client.
             if (table.compareAndSet(slot * 2 + 1, fullAt, next)) {
                 if (!known) {
                     table.set(slot * 2, client);

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 final class UnreportedUsage {
     private static final int WAYS = 4;
 
-    /** Marks a count as already reported. The value stays negative even if it is incremented. */
+    /**
+     * Replaces an entry's request count once the count has been reported. A thread that increments it afterwards sees a
+     * negative value, and knows that it needs a new entry.
+     */
     private static final int TAKEN = Integer.MIN_VALUE;
 
     private static final class Entry {

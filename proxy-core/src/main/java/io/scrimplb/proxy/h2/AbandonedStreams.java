@@ -14,8 +14,8 @@ public final class AbandonedStreams {
     static final int BURST = 4 * H2Limits.MAX_STREAMS;
 
     /**
-     * A stream that is still open when its connection closes counts as abandoned only if it is younger than this. An
-     * older stream may be a legitimate long poll.
+     * When a client disconnects, only unanswered streams younger than this count as abandoned. An older stream may be a
+     * legitimate long poll.
      */
     public static final long PATIENT_NANOS = 1_000_000_000L;
 

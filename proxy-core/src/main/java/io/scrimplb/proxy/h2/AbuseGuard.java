@@ -24,9 +24,8 @@ final class AbuseGuard {
     static final int RESETS_PER_SECOND = 100;
 
     /**
-     * Cancelling a stream that is at least this old, for example on a timeout, does not count against the peer's reset
-     * budget. This is safe because only 128 streams can be open at once, so a peer can cancel at most 512 streams of
-     * this age per second.
+     * A peer may cancel a stream without penalty once the stream is this old, for example on a timeout. This does not
+     * enable a flood: with 128 concurrent streams, a peer can cancel at most 512 such streams per second.
      */
     static final long PATIENT_NANOS = 250_000_000L;
 
@@ -37,22 +36,21 @@ final class AbuseGuard {
     static final int USELESS_FRAMES_PER_SECOND = 100;
 
     /**
-     * Cost of a SETTINGS frame, in useless frames. It is high because the frame must be acknowledged and may change
-     * every stream's window.
+     * One SETTINGS frame counts as this many useless frames. It is expensive to process, because it must be
+     * acknowledged and may change every stream's window.
      */
     static final int SETTINGS_COST = 10;
 
     /**
-     * Each time we send this many bytes, the peer is allowed one more frame that does no useful work. That is enough to
-     * send a WINDOW_UPDATE for both the stream and the connection every 256 bytes. It is not enough to send one for
-     * every byte.
+     * The peer is allowed one more control frame each time we send it this many bytes. This leaves room for the
+     * WINDOW_UPDATE frames of a normal download, but stops a peer that sends one for every byte.
      */
     static final int BYTES_A_FRAME = 128;
 
     /**
-     * Number of additional control frames that the peer may send for each head or body part forwarded to it, regardless
-     * of size. Peers typically respond with a WINDOW_UPDATE for the stream and another for the connection. gRPC
-     * libraries add a PING to measure the round trip, and browsers add a priority frame.
+     * The peer is allowed this many more control frames each time we send it a message head or a piece of a body. Peers
+     * typically respond with one WINDOW_UPDATE for the stream and another for the connection. gRPC libraries add a PING
+     * to measure the round trip, and browsers add a priority frame.
      */
     static final int FRAMES_A_PART = 4;
 
@@ -90,7 +88,7 @@ final class AbuseGuard {
         }
     }
 
-    /** Charges the reset budget for a stream that was reset or refused. */
+    /** Counts a stream reset against the peer, and throws a connection error if there have been too many. */
     void reset(long nowNanos) throws Http2Exception {
         resets = Math.min(RESETS, resets + (nowNanos - resetsFilledNanos) * (double) RESETS_PER_SECOND / SECOND_NANOS);
         resetsFilledNanos = nowNanos;
@@ -112,21 +110,24 @@ final class AbuseGuard {
         }
     }
 
-    /** Credits the reset budget for a stream that completed normally. */
+    /** Allows the peer one more stream reset, because one of its streams has completed normally. */
     void served() {
         resets = Math.min(RESETS, resets + 1);
     }
 
     /**
-     * Adds a few frames to the peer's control frame budget after a message head or a piece of body was sent to it. The
-     * credit does not depend on the number of DATA frames, because a peer could inflate that number by advertising tiny
-     * flow-control windows.
+     * Allows the peer a few more control frames, with which it can react to a message head or piece of body that we
+     * have sent. The allowance is per piece and not per DATA frame, because a peer could multiply the frames by
+     * advertising a tiny flow-control window.
      */
     void forwarded() {
         frames = Math.min(USELESS_FRAMES, frames + FRAMES_A_PART);
     }
 
-    /** Credits the frame budget for sent data, which the peer acknowledges with WINDOW_UPDATE frames. */
+    /**
+     * Allows the peer more control frames in proportion to the bytes that we have sent, because it needs to answer them
+     * with WINDOW_UPDATE frames.
+     */
     void sent(int bytes) {
         frames = Math.min(USELESS_FRAMES, frames + (double) bytes / BYTES_A_FRAME);
     }

@@ -39,7 +39,10 @@ public final class BodyDiscarder {
         receivedNanos = nowNanos;
     }
 
-    /** Whether the stream may be reset now. */
+    /**
+     * Returns whether it is time to stop discarding and reset the stream, because the client has sent too much, gone
+     * silent or taken too long.
+     */
     public boolean over(long nowNanos) {
         return begun
                 && (bytes > MAX_BYTES

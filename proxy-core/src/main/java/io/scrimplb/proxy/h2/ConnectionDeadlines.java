@@ -30,7 +30,10 @@ final class ConnectionDeadlines {
         frameNanos = nowNanos;
     }
 
-    /** Updates the frame timeout after input has been processed. Called only after the client's first SETTINGS. */
+    /**
+     * Restarts the timeout for receiving a frame, unless the client is still sending the same frame as before. Called
+     * after each read once the client's first SETTINGS frame has arrived.
+     */
     void readCompleted(H2Codec codec, long nowNanos) {
         if (!codec.inFrame() || codec.frames() != frames) {
             frames = codec.frames();

@@ -6,7 +6,10 @@ import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
-/** A field section that {@link HpackWriter} has already encoded. Netty's codec passes it on as headers. */
+/**
+ * Wraps header fields that {@link HpackWriter} has already encoded, so that they can pass through Netty's codec in
+ * place of ordinary headers.
+ */
 final class EncodedFields extends OpaqueHeaders {
     private static final AsciiString FINAL = AsciiString.cached("200");
 

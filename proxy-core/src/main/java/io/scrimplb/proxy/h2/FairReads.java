@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class FairReads {
     /**
-     * Number of new streams per turn. When postponed reads have opened this many streams, the event loop ends the turn
-     * and polls its sockets again. If the count reaches twice this number, new reads are postponed.
+     * The number of new streams that the event loop opens from postponed input before it polls its sockets again. Input
+     * starts being postponed when clients open twice this many streams in one go.
      */
     static final int QUANTUM = 128;
 
@@ -28,7 +28,10 @@ final class FairReads {
 
     private final EventLoop loop;
 
-    /** A non-empty queue of connections per client, in the order in which the clients are served. */
+    /**
+     * The connections with postponed input, grouped by client. Clients are served in map order, and are removed when
+     * their queue is empty.
+     */
     private final Map<Long, Set<Reader>> waiting = new LinkedHashMap<>();
 
     /** Number of streams opened since the event loop last began processing the postponed reads. */

@@ -27,7 +27,10 @@ public final class FieldSection extends OpaqueHeaders {
     /** Minimum size charged for a {@code cookie} field, so that thousands of empty cookies still reach the limit. */
     private static final int MIN_FIELD_BYTES = 32;
 
-    /** Largest buffer retained by {@link #begin}. Most sections are smaller. */
+    /**
+     * A buffer that has grown beyond this size is shrunk before reuse, so that one large header does not tie up memory
+     * permanently.
+     */
     private static final int KEPT_BYTES = 8 * 1024;
 
     private static final int KEPT_FIELDS = 64;
@@ -50,11 +53,11 @@ public final class FieldSection extends OpaqueHeaders {
     private boolean overflown;
 
     /**
-     * Clears the section.
+     * Clears this object and sets the limits for the next header section.
      *
-     * @param bytesLimit size in HTTP/1.1 form
-     * @param fieldsLimit number of fields. All {@code cookie} fields together count as one (RFC 9113, 8.2.3); pseudo-header
-     *     fields are not counted
+     * @param bytesLimit the maximum size of the fields, measured as HTTP/1.1 header lines
+     * @param fieldsLimit the maximum number of fields. Pseudo-headers are not counted. Neither are {@code cookie}
+     *     fields, because a client may split one cookie header into many (RFC 9113, 8.2.3)
      */
     public void begin(int bytesLimit, int fieldsLimit) {
         length = 0;
@@ -104,8 +107,8 @@ public final class FieldSection extends OpaqueHeaders {
     }
 
     /**
-     * Returns a status only for an interim response, since Netty's codec just needs to know whether another head
-     * follows.
+     * Returns a placeholder status for an interim (1xx) response, and null otherwise. Netty's codec uses the status
+     * only to find out whether another response head will follow.
      */
     @Override
     @SuppressWarnings("NullAway")
@@ -220,8 +223,8 @@ public final class FieldSection extends OpaqueHeaders {
         }
 
         /**
-         * Ignores the header size limit that Netty sets when the peer acknowledges our SETTINGS, because {@code
-         * FieldSection} enforces that limit.
+         * Does nothing, so that Netty's own header size limit stays disabled. {@code FieldSection} enforces the limit
+         * instead.
          */
         @Override
         public void maxHeaderListSize(long max, long goAwayMax) {}

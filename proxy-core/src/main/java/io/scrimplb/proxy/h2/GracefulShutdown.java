@@ -28,9 +28,9 @@ final class GracefulShutdown {
     }
 
     /**
-     * Sends the second GOAWAY if it is due.
+     * Sends the final GOAWAY once the client has confirmed the first one, or has failed to do so within a second.
      *
-     * @param acknowledged whether the client has answered the PING
+     * @param acknowledged whether the client has answered the PING that followed the first GOAWAY
      */
     void complete(H2Codec codec, boolean acknowledged, long nowNanos) {
         if (begun && !complete && (acknowledged || nowNanos - begunNanos > ANSWER_NANOS)) {

@@ -54,15 +54,16 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
      */
     private boolean mayBeReset;
 
-    /** The client's key, from {@link ClientAddresses#clientKey}. */
+    /** Identifies the client for fair scheduling and memory limits; see {@link ClientAddresses#clientKey}. */
     private long client;
 
     /** Input that waits for its turn in {@link FairReads}. */
     private @Nullable ByteBuf deferred;
 
     /**
-     * The number of answered streams minus the number of abandoned streams. A client address that abandons too many
-     * streams gets its connections closed, but this connection is spared while the value is positive.
+     * The number of streams that got a response, minus the number that the client abandoned. A positive value marks
+     * this connection as well-behaved, so it stays open even if other connections from the same address abandon too
+     * many streams.
      */
     private long usefulness;
 
@@ -76,12 +77,12 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private long waitingBytes;
 
     /**
-     * A running total of two amounts: the bytes that have left the buffers for the socket or an endpoint, and the bytes
-     * that were uploaded on streams that are now closed.
+     * A running total of forwarded bytes, used to tell whether this connection is making progress. It includes the
+     * bytes that have left the streams' buffers, and the uploads of streams that have closed.
      */
     private long releasedBytes;
 
-    /** The portion of the buffered bytes that came from the client. */
+    /** The number of request body bytes buffered in this connection's streams. */
     private long heldInputBytes;
 
     private H2ClientConnection(H2Resources h2, ListenerHandle listener, @Nullable TlsSession tls, Preface preface) {
@@ -300,7 +301,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Disables the stream limit that Netty's codec would now start to enforce. {@link #headers} enforces it instead.
+     * Turns off Netty's limit on concurrent streams, which takes effect when the client acknowledges our SETTINGS.
+     * {@link #headers} enforces the limit instead.
      */
     @Override
     void settingsAcknowledged() {
@@ -332,10 +334,11 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Keeps {@link #progressMark} accurate when a stream closes.
+     * Adds a closing stream's bytes to the connection's {@link #progressMark}. Otherwise that counter would fall when
+     * the stream is removed, which would hide the progress of other streams.
      *
-     * <p>The bytes that the stream forwarded stay in the total, because a drop would hide the progress of other
-     * streams. Buffered bytes that the stream discards are subtracted, because they were never delivered.
+     * @param forwardedBytes the bytes that the stream has forwarded to its endpoint
+     * @param droppedBytes the buffered bytes that the stream is discarding, which must not count as progress
      */
     void keepProgress(long forwardedBytes, long droppedBytes) {
         releasedBytes += forwardedBytes - droppedBytes;
@@ -359,8 +362,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Records a recently opened stream that was reset or disconnected before it got a response. Trusted proxies are
-     * exempt because they carry many clients.
+     * Records that the client opened a stream and quickly gave it up without waiting for a response. A client that does
+     * this too often is disconnected. Trusted proxies are exempt because they carry many clients.
      */
     void abandoned() {
         if (--usefulness < 0 && !snapshot().trusted(listener).contains(peer().inet())) {

@@ -161,8 +161,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /**
-     * Returns true for a WebSocket request, whose client would mistake a normal 2xx response for a successful upgrade
-     * (RFC 8441, 5).
+     * Returns whether this is a WebSocket request. Such a request must not get an ordinary 2xx response, because an
+     * HTTP/2 client would mistake that for a successful upgrade (RFC 8441, 5).
      */
     @Override
     public boolean mustUpgrade() {
@@ -201,7 +201,10 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         output.written(bytes);
     }
 
-    /** A finished response is always writable, because further data is discarded. */
+    /**
+     * Returns whether the stream can accept more response data. This is always true after the response has ended,
+     * because further data is discarded.
+     */
     @Override
     public boolean isWritable() {
         return output.closed() || output.isWritable();
@@ -330,8 +333,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /**
-     * Returns the memory held in addition to the buffered data, namely unused buffer capacity and endpoint-side
-     * buffers.
+     * Returns the buffer memory of this stream that the connection does not already count. This is the unused capacity
+     * of the stream's buffers, plus the buffers of its endpoint connection.
      */
     long extraBytes() {
         long unused = input.heldBytes() - input.size() + output.heldBytes() - output.queuedBytes();

@@ -45,14 +45,17 @@ final class H2Codec implements FrameInput.Frames {
         /** Called when the local side of a stream has ended while the peer's side is still open. */
         void localEnded(Http2Stream stream);
 
-        /** Called before the given number of field block bytes are decoded. The owner may close the codec. */
+        /**
+         * Called before {@code bytes} bytes of compressed headers are decoded. The implementation may close the codec,
+         * for example if memory is exhausted.
+         */
         void beforeFields(int bytes);
     }
 
     /** Largest number of CONTINUATION frames under 8 KiB in one field block (CVE-2024-27316). Normal peers send few or none. */
     private static final int MAX_SMALL_CONTINUATIONS = 16;
 
-    /** The output list required by Netty's decoder, which never adds to it here. */
+    /** A placeholder for the output list that Netty's decoder requires but never uses. */
     private static final List<Object> NOTHING = List.of();
 
     /** Fraction of a window that must be consumed before a WINDOW_UPDATE is sent. */
@@ -242,8 +245,9 @@ final class H2Codec implements FrameInput.Frames {
     }
 
     /**
-     * Whether more than {@code queuedBytes} bytes of a stream could be sent now. Unlike Netty's {@code isWritable}, this
-     * ignores the data that waits on other streams: a stalled stream must not stop the others.
+     * Returns whether a stream could send more data now, on top of the {@code queuedBytes} that it has already queued.
+     * Unlike Netty's {@code isWritable}, this ignores data queued on other streams, so that a stalled stream cannot
+     * block the others.
      */
     boolean canSend(Http2Stream stream, int queuedBytes) {
         return ctx.channel().isWritable()

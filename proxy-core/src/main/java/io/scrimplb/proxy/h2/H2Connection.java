@@ -29,8 +29,8 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     private boolean dirty;
 
     /**
-     * Bytes charged to the memory budget in case the HPACK table has grown. They cover the time since the event loop
-     * last measured its actual memory use. The field {@link #chargedAudit} identifies that measurement.
+     * An upper estimate of how much the HPACK table has grown since the event loop last measured its memory. This
+     * amount has already been counted against the memory budget.
      */
     private int chargedTableBytes;
 

@@ -71,7 +71,10 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     private long usedNanos;
     private int resets;
 
-    /** Whether nothing has been received since a request was sent at {@link #askedNanos}. */
+    /**
+     * Whether the endpoint has sent nothing since the proxy sent it a request. {@link #askedNanos} holds the time of
+     * that request.
+     */
     private boolean silent;
 
     private long askedNanos;
@@ -199,8 +202,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     }
 
     /**
-     * Reports that a stream could not be opened. The report is deferred until the exchange has returned from {@code
-     * send}.
+     * Tells the stream's exchange that the stream could not be opened. This happens in a later task, because the
+     * exchange is still inside its call to {@code send}.
      */
     void loseLater(H2EndpointStream stream) {
         h2().loop().executor().execute(() -> stream.lost(true));
@@ -296,7 +299,10 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         usedNanos = h2().loop().now();
     }
 
-    /** Whether the endpoint has said in GOAWAY that it has not processed that stream (RFC 9113, 6.8). */
+    /**
+     * Returns whether the endpoint's GOAWAY frame has declared the stream unprocessed, which makes its request safe to
+     * retry (RFC 9113, 6.8).
+     */
     boolean refuses(@Nullable Http2Stream stream) {
         return stream != null && stream.id() > lastServed;
     }
@@ -416,7 +422,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         }
     }
 
-    /** {@link #sweep} closes the connection once its streams have ended. */
+    /** Does nothing, because {@link #sweep} closes the connection once its streams have ended. */
     @Override
     public void drain() {}
 }

@@ -36,9 +36,9 @@ public final class H2Limits {
     static final int FAIR_BYTES = 64 * 1024;
 
     /**
-     * The proxy stops reading from a client when unsent output exceeds the channel's low water mark by this many bytes.
-     * This stops a client that keeps triggering response heads or control frame replies without reading them. Ordinary
-     * downloads never reach the limit, because body data is paused earlier.
+     * The proxy stops reading from a client once about this many bytes are waiting to be sent to it (measured above the
+     * channel's low water mark). This stops a client that keeps sending requests or PINGs without reading the replies.
+     * Ordinary downloads never reach the limit, because body data is paused earlier.
      */
     static final int MAX_UNSENT_BYTES = 256 * 1024;
 

@@ -19,9 +19,8 @@ public final class H2Resources {
     private static final int MEMORY_PART = 4;
 
     /**
-     * The divisor that gives half of the event loop's budget for buffered body data. Two rules use this amount. First,
-     * a connection's window is enlarged to make up for data stuck in stalled streams, but only while less than half of
-     * the budget is in use. Second, streams may reserve up to half of the budget to enlarge their own windows.
+     * Flow-control windows are enlarged only while less than half of the event loop's budget for buffered body data is
+     * in use. A larger window lets the peer send more data, which the proxy may have to buffer.
      */
     private static final int EASY_PART = 2;
 
@@ -141,11 +140,11 @@ public final class H2Resources {
     }
 
     /**
-     * Reserves memory for enlarging a stream's flow-control window. Growth beyond the usual window size may use only
-     * half of the available memory, so that small windows can still grow.
+     * Reserves memory for enlarging a stream's flow-control window. Windows that are already large may use only half of
+     * the memory set aside for this, so that small windows can still grow.
      *
      * @param bytes the amount requested
-     * @param extra whether the window is growing beyond the usual size
+     * @param extra whether the window has already reached {@code WideningWindow.USUAL_BYTES}
      * @return the amount granted, which must later be passed to {@link #takeBack}
      */
     int lend(int bytes, boolean extra) {
@@ -157,12 +156,12 @@ public final class H2Resources {
         return given;
     }
 
-    /** Takes back memory that {@link #lend} has lent. */
+    /** Releases memory that was reserved with {@link #lend}. */
     void takeBack(int bytes) {
         givenBytes -= bytes;
     }
 
-    /** Whether there is plenty of memory. */
+    /** Returns whether buffered body data uses less than half of its budget. */
     boolean hasSpareMemory() {
         return heldBytes < budgetBytes / EASY_PART;
     }

@@ -19,8 +19,8 @@ interface H2Stream {
     void resume();
 
     /**
-     * Flushes the other side of this stream's exchange. This sends the data that the stream has forwarded in the
-     * current event loop iteration.
+     * Flushes the connection to which this stream forwards its data. For a client's stream that is the endpoint
+     * connection, and for an endpoint's stream it is the client connection.
      */
     void flushOther();
 

@@ -38,7 +38,10 @@ final class H2Streams<S extends H2Stream> {
         return of(connection.stream(streamId));
     }
 
-    /** Marks a stream as having forwarded data that {@link #flushOthers} must flush. */
+    /**
+     * Records that a stream has forwarded data to another connection, so that {@link #flushOthers} will flush that
+     * connection.
+     */
     void touch(S stream) {
         touched.add(stream);
     }

@@ -13,7 +13,10 @@ import java.util.Arrays;
  * not thread-safe.
  */
 final class HpackWriter implements ResponseFields.Sink {
-    /** Begins a connection's first block: sets the size of the dynamic table to 0 (RFC 7541, 6.3). */
+    /**
+     * The HPACK instruction that sets the size of the dynamic table to 0 (RFC 7541, 6.3). It is sent at the start of a
+     * connection's first header block.
+     */
     static final byte NO_DYNAMIC_TABLE = 0x20;
 
     private static final int INDEXED = 0x80;
@@ -21,7 +24,10 @@ final class HpackWriter implements ResponseFields.Sink {
     private static final int SEVEN_BITS = 0x7f;
     private static final int STATUS_NAME = 8;
 
-    /** Largest buffer retained by {@link #begin}. Most sections are smaller. */
+    /**
+     * A buffer that has grown beyond this size is shrunk before reuse, so that one large header does not tie up memory
+     * permanently.
+     */
     private static final int KEPT_BYTES = 8 * 1024;
 
     private byte[] bytes = new byte[1024];
@@ -93,11 +99,11 @@ final class HpackWriter implements ResponseFields.Sink {
     }
 
     /**
-     * Writes the field of a header line.
+     * Encodes one HTTP/1.1 header line, which must end with CRLF.
      *
-     * @param at index of the line, which ends with CRLF
-     * @param colon index of the end of its name
-     * @return index of the next line
+     * @param at the offset of the line in {@code b}
+     * @param colon the offset of the colon after the header name
+     * @return the offset of the next line
      */
     int line(byte[] b, int at, int colon) {
         return line(b, at, colon, this);
@@ -111,7 +117,10 @@ final class HpackWriter implements ResponseFields.Sink {
         return lineEnd + 2;
     }
 
-    /** Writes the value of a header line under a name from the static table. */
+    /**
+     * Encodes a field that takes its name from the static table and its value from an HTTP/1.1 header line. For
+     * example, this turns a Host line into {@code :authority}.
+     */
     void line(int staticName, byte[] b, int colon) {
         int from = valueStart(b, colon);
         field(staticName, b, from, valueEnd(b, from, until(b, colon, '\r')));
@@ -168,7 +177,10 @@ final class HpackWriter implements ResponseFields.Sink {
         length += digits.length;
     }
 
-    /** Writes an integer (RFC 7541, 5.1). The bits in front of the prefix stay 0, which means no indexing and no Huffman code. */
+    /**
+     * Writes an HPACK integer (RFC 7541, 5.1). The flag bits of the first byte, which lie outside {@code mask}, are
+     * left at 0. This selects no indexing and no Huffman coding.
+     */
     private void integer(int mask, int value) {
         if (value < mask) {
             bytes[length++] = (byte) value;

@@ -31,7 +31,7 @@ final class Http1HeadWriter {
     /**
      * Writes a request head that has already been validated.
      *
-     * @param pseudo the field index of each pseudo-header, indexed by the {@link PseudoHeader} constants
+     * @param pseudo maps each {@link PseudoHeader} constant to the position of that field in {@code in}
      * @param cookies whether the request has cookies
      * @param key the {@code Sec-WebSocket-Key} if the request becomes a WebSocket upgrade, otherwise null
      */

@@ -61,8 +61,8 @@ public abstract class MultiplexedStream implements ClientStream {
     private final StallTimer finish = new StallTimer();
 
     /**
-     * Enforces the minimum rate at which the client must read the rest of a finished response. Null until a periodic
-     * check finds that part of the response is still unread.
+     * Detects a client that is too slow to read the data still buffered after the exchange has ended. Created on first
+     * use.
      */
     private @Nullable MinimumRate rate;
 
@@ -159,7 +159,10 @@ public abstract class MultiplexedStream implements ClientStream {
         finish.restart(now());
     }
 
-    /** Whether the client reads the rest of a complete response too slowly, or has stopped. */
+    /**
+     * Returns whether the client is reading too slowly or has stopped reading. Used after the exchange has ended, while
+     * the end of the response is still buffered.
+     */
     protected final boolean stalls(long nowNanos) {
         if (rate == null) {
             rate = new MinimumRate();

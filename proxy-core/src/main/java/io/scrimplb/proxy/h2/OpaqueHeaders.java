@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Satisfies Netty's interface for header lists. The fields themselves are in byte arrays, and Netty's codec reads only what the
- * subclasses override.
+ * A stub implementation of Netty's {@code Http2Headers}, for subclasses that keep their fields in byte arrays.
+ * Subclasses override the few methods that Netty's codec actually calls.
  */
 abstract class OpaqueHeaders extends EmptyHeaders<CharSequence, CharSequence, Http2Headers> implements Http2Headers {
     /** A placeholder for any 1xx status. Netty's codec treats all interim statuses alike. */

@@ -54,7 +54,10 @@ final class RequestEncoder {
         }
     }
 
-    /** Writes :authority. Pseudo-header fields come first, but the Host line may be anywhere. */
+    /**
+     * Finds the Host header and writes it as {@code :authority}. This needs a separate pass, because pseudo-headers
+     * must precede all other fields.
+     */
     private void authority(byte[] b, int lines) {
         for (int at = lines; b[at] != '\r'; at = until(b, at, '\n') + 1) {
             int colon = until(b, at, ':');
@@ -70,7 +73,8 @@ final class RequestEncoder {
         while (b[at] != '\r') {
             int colon = until(b, at, ':');
             boolean passes = switch (HeaderField.kind(b, at, colon - at)) {
-                // Connection-specific fields are forbidden in HTTP/2 (RFC 9113, 8.2.2).
+                // Skip connection-specific fields, which HTTP/2 forbids (RFC 9113, 8.2.2). Host has already been
+                // written as :authority.
                 case HeaderField.HOST,
                         HeaderField.CONNECTION,
                         HeaderField.TRANSFER_ENCODING,

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 public final class RequestTranslator {
     private static final int ABSENT = Http1HeadWriter.ABSENT;
 
-    /** Stands for a field that occurs more than once. */
+    /** Used in place of a field index when the field occurs more than once. */
     private static final int SEVERAL = Integer.MAX_VALUE;
 
-    /** 18 digits fit in a long. */
+    /** The maximum number of digits in a Content-Length, chosen so that the value cannot overflow a long. */
     private static final int MAX_LENGTH_DIGITS = 18;
 
     private static final LocalReply HOST_DISAGREES = LocalReply.badRequest("the :authority and the Host header differ");

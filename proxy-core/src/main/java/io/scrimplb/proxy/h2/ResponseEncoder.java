@@ -30,7 +30,11 @@ final class ResponseEncoder {
         return new EncodedFields(out.bytes(), out.length(), false);
     }
 
-    /** @param lines as for {@link ResponseFields#trailer} */
+    /**
+     * Encodes trailers.
+     *
+     * @param lines the trailer lines in HTTP/1.1 form, each ending in CRLF
+     */
     EncodedFields trailer(byte[] lines) {
         out.begin();
         ResponseFields.trailer(lines, out);

@@ -14,7 +14,10 @@ public final class ResponseFields {
         /** @param code three digits */
         void status(int code);
 
-        /** The name may be in any case. The array is valid only during the call. */
+        /**
+         * Receives one field, whose name and value are ranges of {@code from}. The name may contain upper-case letters.
+         * The array is valid only during the call.
+         */
         void field(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd);
 
         void contentLength(long bytes);
@@ -65,9 +68,10 @@ public final class ResponseFields {
     }
 
     /**
-     * Parses the head of a reply of this proxy. The result is valid until the next call.
+     * Parses the head of a response that the proxy generated itself, such as an error page. The result is valid until
+     * the next call.
      *
-     * @param reply as returned by {@link io.scrimplb.proxy.http.LocalReply#render}
+     * @param reply the response, as returned by {@link io.scrimplb.proxy.http.LocalReply#render}
      */
     public ResponseHead local(byte[] reply) {
         localEnd = 4;

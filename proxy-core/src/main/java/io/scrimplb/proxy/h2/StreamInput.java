@@ -30,7 +30,10 @@ final class StreamInput {
     private @Nullable ClientDistance distance;
     private ByteBuf held = Unpooled.EMPTY_BUFFER;
 
-    /** Bytes by which the connection's window is widened. */
+    /**
+     * How many bytes were added to the connection's flow-control window so that this stream's buffered data does not
+     * block other streams.
+     */
     private int lentBytes;
 
     private byte[] trailers = TrailerFields.NONE;
@@ -221,7 +224,7 @@ final class StreamInput {
         return all;
     }
 
-    /** Reopens the window for consumed bytes. */
+    /** Returns bytes to the flow-control window, so that the peer may send more. */
     void consume(int bytes) {
         H2Codec codec = connection.codec();
         if (bytes == 0 || codec.closed()) {
@@ -234,14 +237,14 @@ final class StreamInput {
         }
     }
 
-    /** Drops the data and reopens its window. */
+    /** Discards the buffered data, and lets the peer send the same amount again. */
     void drop() {
         int size = held.readableBytes();
         close();
         consume(size);
     }
 
-    /** Returns the memory that was borrowed for the window. */
+    /** Releases the memory that was reserved for enlarging this stream's flow-control window. */
     void closeWindow() {
         WideningWindow present = window;
         if (present != null) {
@@ -249,7 +252,10 @@ final class StreamInput {
         }
     }
 
-    /** Drops the data of a closed stream, whose window Netty has already reopened. */
+    /**
+     * Discards the buffered data of a closed stream. There is no need to return the bytes to the flow-control window,
+     * because Netty does that when a stream closes.
+     */
     void close() {
         closeWindow();
         int size = held.readableBytes();

@@ -147,8 +147,9 @@ final class StreamOutput {
     }
 
     /**
-     * Returns a value that changes whenever this stream makes progress in sending. A stream with an open flow-control
-     * window is waiting only for the shared socket. In that case, bytes sent for other streams also count as progress.
+     * Returns a value that changes whenever sending makes progress, for detecting a stalled stream. While this stream's
+     * flow-control window is open, progress by other streams counts too, because this stream is only waiting for its
+     * turn on the socket.
      */
     long pendingMark() {
         boolean waitsForSocket = connection.codec().hasWindow(stream);

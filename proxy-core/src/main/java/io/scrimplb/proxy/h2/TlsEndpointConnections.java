@@ -35,7 +35,10 @@ public final class TlsEndpointConnections implements Exchange.Connector {
     private final H2Resources h2;
     private final H2ConnectionPool pool = new H2ConnectionPool();
 
-    /** Connections whose ALPN result is still pending, and on which further exchanges may queue. */
+    /**
+     * For each endpoint, a connection that is still being set up and may turn out to support HTTP/2. New requests wait
+     * for it instead of opening their own connections.
+     */
     private final Map<EndpointState, AlpnHandler> undecided = new IdentityHashMap<>();
 
     public TlsEndpointConnections(EventLoops loops, H1Resources h1, H2Resources h2) {
@@ -88,14 +91,18 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         }
         AlpnHandler created = new AlpnHandler(tls, endpoint, timeout, false, waiting);
         if (!endpoint.state().http1Only()) {
-            // Let later exchanges queue on the new connection. It may replace an earlier pending connection, whose
-            // queue is full.
+            // Let later requests wait for this new connection. If the map already has a connection to the endpoint,
+            // that one is full and can be replaced.
             undecided.put(endpoint.state(), created);
         }
         connect(created, null);
     }
 
-    /** @param header PROXY header, which is sent in clear text before the handshake */
+    /**
+     * Opens a connection to the endpoint and starts the TLS handshake.
+     *
+     * @param header the PROXY header to send in clear text before the handshake, or null
+     */
     private void connect(AlpnHandler created, byte @Nullable [] header) {
         Loop loop = h2.loop();
         ChannelHandler handlers = created.tls.handlers(

@@ -20,8 +20,8 @@ import java.net.InetAddress;
 import java.util.function.Predicate;
 
 /**
- * Relays a WebSocket between a client's HTTP/2 stream and an endpoint connection (RFC 8441, 5). Normal closes and
- * resets are each propagated as such, and backpressure applies in both directions.
+ * Relays a WebSocket between a client's HTTP/2 stream and an endpoint connection (RFC 8441, 5). When one side closes or
+ * is reset, the same is done to the other. Backpressure applies in both directions.
  */
 final class UpgradedStream extends ChannelInboundHandlerAdapter {
     private final H2ClientStream client;
@@ -47,7 +47,12 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         this.activeNanos = loop.now();
     }
 
-    /** @param afterHead what the endpoint has already sent; the caller keeps the buffer */
+    /**
+     * Starts relaying.
+     *
+     * @param afterHead the data that arrived from the endpoint together with its response head. The caller retains
+     *     ownership of the buffer
+     */
     void start(ByteBuf afterHead) {
         endpoint.pipeline().addLast(this);
         try {
@@ -223,7 +228,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Ends and records the upgraded connection. Returns false if that was done before. */
+    /** Marks the WebSocket as ended and reports the reason. Returns false if it had already ended. */
     private boolean end(ByteRelay.Ending how) {
         if (ended) {
             return false;

@@ -78,7 +78,10 @@ final class WaitingExchange implements PendingConnection {
             return true;
         }
 
-        /** Starts as many waiting exchanges as the now ready connection allows. */
+        /**
+         * Starts the waiting exchanges on a connection that has just become ready. Those that do not fit move to
+         * another connection. They fail if the endpoint allows no streams at all.
+         */
         void beginAll(H2EndpointConnection on) {
             for (WaitingExchange next : takeAll()) {
                 if (on.takesStream()) {

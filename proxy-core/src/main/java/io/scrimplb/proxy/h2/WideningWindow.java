@@ -13,8 +13,9 @@ final class WideningWindow {
     static final int ENDPOINT_BYTES = 16 * 1024;
 
     /**
-     * A window size that supports 40 Mbit/s at a 50 ms round trip. Windows below this size have priority for memory,
-     * and an endpoint's window does not shrink below it.
+     * A window size that is enough for most transfers: 40 Mbit/s at a 50 ms round trip. When memory is limited, windows
+     * below this size are enlarged in preference to larger ones. A window for an endpoint's response never shrinks back
+     * below this size.
      */
     static final int USUAL_BYTES = 256 * 1024;
 
@@ -85,7 +86,7 @@ final class WideningWindow {
         }
     }
 
-    /** Releases the borrowed memory once no more data is expected. */
+    /** Releases the memory that was reserved for enlarging this window. Call this when no more data is expected. */
     void close() {
         if (closed) {
             return;

@@ -27,7 +27,10 @@ final class AmplificationLimit {
 
     private final Map<InetAddress, Long> credit = new LinkedHashMap<>();
 
-    /** For each address to which a client is migrating, a callback that checks whether it has been validated. */
+    /**
+     * For each new address of a migrating client, a callback that asks quiche whether the address has been validated
+     * yet.
+     */
     private final Map<InetAddress, Runnable> checks = new HashMap<>();
 
     /**
@@ -50,7 +53,10 @@ final class AmplificationLimit {
         checks.remove(address, check);
     }
 
-    /** Runs the sender's callback after quiche has read a datagram, which may have validated the address. */
+    /**
+     * Checks whether the latest datagram has validated its sender's address, by running the callback registered for
+     * that address. Call this after quiche has processed the datagram.
+     */
     void check(InetAddress sender) {
         Runnable check = checks.get(sender);
         if (check != null) {
@@ -67,7 +73,10 @@ final class AmplificationLimit {
         }
     }
 
-    /** Returns whether the given number of bytes may be sent, and deducts them from the credit if so. */
+    /**
+     * Returns whether {@code bytes} bytes may be sent to an address. If the address is not validated yet, the permitted
+     * bytes are deducted from its allowance.
+     */
     boolean take(InetAddress to, int bytes) {
         if (proved.containsKey(to)) {
             return true;

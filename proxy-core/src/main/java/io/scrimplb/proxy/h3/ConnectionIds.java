@@ -66,12 +66,20 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
         }
     }
 
-    /** @param at index of an ID of {@link #LENGTH} bytes */
+    /**
+     * Returns the part of a connection ID that identifies the process that issued it.
+     *
+     * @param at the offset in {@code packet} of an ID of {@link #LENGTH} bytes
+     */
     static int tag(ByteBuf packet, int at) {
         return packet.getInt(at);
     }
 
-    /** @param at as for {@link #tag} */
+    /**
+     * Returns the index of the socket that issued a connection ID.
+     *
+     * @param at the offset of the ID in {@code packet}
+     */
     static int index(ByteBuf packet, int at) {
         return packet.getUnsignedByte(at + INDEX_OFFSET);
     }
@@ -84,7 +92,10 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
         client = sender;
     }
 
-    /** Returns the server's first ID for a connection, which is the same for all of the client's initial datagrams. */
+    /**
+     * Returns the server's ID for a new connection. It is derived from the ID that the client chose, so that all of the
+     * client's initial datagrams lead to the same connection.
+     */
     @Override
     public ByteBuffer newId(ByteBuffer ofClient, ByteBuffer firstId, int length) {
         return firstOwn(firstId);

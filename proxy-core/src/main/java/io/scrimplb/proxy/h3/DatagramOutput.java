@@ -36,7 +36,7 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
 
     private static final int MAX_SEGMENTS = 16;
 
-    /** EIO, EINVAL and EMSGSIZE of Linux. */
+    /** The error codes with which Linux rejects segmentation offload: EIO, EINVAL and EMSGSIZE. */
     private static final Set<Integer> SEGMENTS_REFUSED = Set.of(5, 22, 90);
 
     private static final Logger log = LoggerFactory.getLogger(DatagramOutput.class);

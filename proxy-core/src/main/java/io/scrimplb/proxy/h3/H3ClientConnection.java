@@ -106,7 +106,10 @@ final class H3ClientConnection extends SweepableHandler
      */
     private static final long RESERVED_FRAME = 0x40;
 
-    /** The stream ID for a GOAWAY that does not reject any request yet (RFC 9114, 5.2). */
+    /**
+     * The highest possible request stream ID. A GOAWAY with this ID announces a shutdown without rejecting requests
+     * that are in transit (RFC 9114, 5.2).
+     */
     private static final long ALL_STREAMS = (1L << 62) - 4;
 
     private static final int STREAM_ID_STEP = 4;
@@ -132,7 +135,10 @@ final class H3ClientConnection extends SweepableHandler
     private int unidirectional;
     private int moves;
 
-    /** When the connection began, or its last stream ended, or GOAWAY was sent. */
+    /**
+     * The start of the current idle period. It is reset when the handshake completes, a stream ends, or shutdown
+     * begins.
+     */
     private long idleSinceNanos;
 
     private long nextStreamId;
@@ -143,8 +149,9 @@ final class H3ClientConnection extends SweepableHandler
     private long updatedNanos;
 
     /**
-     * The number of answered streams minus the number of abandoned streams. A client address that abandons too many
-     * streams gets its connections closed, but this connection is spared while the value is positive.
+     * The number of streams that got a response, minus the number that the client abandoned. A positive value marks
+     * this connection as well-behaved, so it stays open even if other connections from the same address abandon too
+     * many streams.
      */
     private long usefulness;
 
@@ -198,8 +205,8 @@ final class H3ClientConnection extends SweepableHandler
         LimitSpec limits = context().snapshot().limits();
         long headBytes = (long) HEAD_FACTOR * limits.headerBytes() + (long) FIELD_BYTES * limits.headerCount();
         var settings = new DefaultHttp3SettingsFrame(new Http3Settings().maxFieldSectionSize(headBytes));
-        // Add the failure handler first, because the codec fails as soon as it is added if the client allows no control
-        // stream.
+        // Add the failure handler before the codec. Adding the codec can fail immediately, if the client does not let
+        // us open a control stream.
         ctx.pipeline()
                 .addLast(new Failures())
                 .addAfter(
@@ -308,8 +315,8 @@ final class H3ClientConnection extends SweepableHandler
     }
 
     /**
-     * Records a recently opened stream that closed without a response. Trusted proxies are exempt because they carry
-     * many clients.
+     * Records that the client opened a stream and quickly gave it up without waiting for a response. A client that does
+     * this too often is disconnected. Trusted proxies are exempt because they carry many clients.
      */
     void abandoned() {
         if (--usefulness < 0 && !context().snapshot().trusted(listener()).contains(peer.inet())) {
@@ -370,9 +377,9 @@ final class H3ClientConnection extends SweepableHandler
         eachStream(stream -> stream.sweep(nowNanos));
         updateProgress();
         drain();
-        // Shut down a connection without streams if it has been idle too long.
-        // Also do so if an aborted upload has left a high estimate of unread data. quiche has freed that data, but the
-        // estimate counts against the memory budget until the connection closes.
+        // Shut down an idle connection if it has timed out or seems to hold a lot of unread data. The latter happens
+        // after an aborted upload: quiche has freed the data, but our estimate would keep counting it against the
+        // memory budget.
         if (streams.isEmpty()
                 && (nowNanos - idleSinceNanos > (QuicSocket.hasRoom(loop) ? deadlines.clientIdle() : CROWDED_IDLE_NANOS)
                         || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {
@@ -517,7 +524,11 @@ final class H3ClientConnection extends SweepableHandler
         ended(HandshakeResult.ABORTED);
     }
 
-    /** @param result the result to record if the handshake had not completed */
+    /**
+     * Cleans up when the connection ends. Repeated calls do nothing.
+     *
+     * @param result the handshake outcome to record if the handshake was still in progress
+     */
     private void ended(HandshakeResult result) {
         if (closed) {
             return;

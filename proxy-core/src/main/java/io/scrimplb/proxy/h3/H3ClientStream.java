@@ -248,7 +248,11 @@ final class H3ClientStream extends MultiplexedStream {
         }
     }
 
-    /** @param code the error code sent to the client if the response is incomplete */
+    /**
+     * Closes the stream and aborts its exchange, if one is running.
+     *
+     * @param code the error code sent to the client if the response is incomplete
+     */
     private void close(Http3ErrorCode code) {
         if (closed) {
             return;

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class H3StreamInput {
     /**
-     * Allocates small read buffers, since a read usually returns one packet. The loop's shared buffer is too large,
-     * because Netty's codec retains the buffer of an incomplete frame.
+     * Allocates small read buffers, since a read usually returns one packet. Netty's codec holds on to a buffer until
+     * its frame is complete, so using the event loop's large shared buffer would waste memory.
      */
     static final RecvByteBufAllocator READS = new AdaptiveRecvByteBufAllocator(512, 1024, 16 * 1024);
 
@@ -58,7 +58,11 @@ final class H3StreamInput {
         undecodedBytes = lastReadBytes;
     }
 
-    /** @param to the exchange that receives the body, or null to discard the buffered and remaining data */
+    /**
+     * Sets the destination of the request body, and discards any buffered data.
+     *
+     * @param to the exchange that receives the body, or null to discard the rest of the body
+     */
     void forwardTo(@Nullable Exchange to) {
         exchange = to;
         readOn();

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * because each write produces at least one packet. It also counts incoming bytes. Runs on the stream's event loop.
  */
 final class H3StreamOutput extends ChannelDuplexHandler implements ResponseFields.Sink {
-    /** Amount of pending output that is passed to QUIC without waiting for {@link #send}. */
+    /** Once this many bytes are buffered, they are passed to QUIC without waiting for a flush. */
     private static final int BATCH_BYTES = 16 * 1024;
 
     /** Initial buffer size. It fits a small response with its head, and is small enough to be pooled. */
@@ -81,7 +81,11 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
 
     // ---- Frames
 
-    /** @param edits changes to the application's header; null for none */
+    /**
+     * Writes a response head.
+     *
+     * @param edits the changes to make to the application's headers, or null
+     */
     void head(ResponseHead head, @Nullable HeaderEdits edits) {
         section = new DefaultHttp3Headers(false);
         ResponseFields.head(head, edits, this);

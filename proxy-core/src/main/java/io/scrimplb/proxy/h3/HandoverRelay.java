@@ -59,11 +59,19 @@ final class HandoverRelay {
 
     /** Receives the datagrams relayed by a newer process. */
     interface Receiver {
-        /** @param datagram valid only during the call */
+        /**
+         * Handles a datagram that {@code client} sent to the address {@code local}.
+         *
+         * @param datagram valid only during the call
+         */
         void relayed(InetAddress local, InetSocketAddress client, ByteBuf datagram);
     }
 
-    /** @param secret prevents other local users from impersonating clients */
+    /**
+     * The loopback socket on which an old process receives relayed datagrams.
+     *
+     * @param secret must accompany each datagram, so that other local users cannot impersonate clients
+     */
     private record Inbox(int tag, long secret, int port, Channel channel) {
         String describe() {
             return tag + ":" + secret + ":" + port;
@@ -148,8 +156,9 @@ final class HandoverRelay {
     }
 
     /**
-     * Relays a datagram to the draining process with the given tag. May be called from any event loop.
+     * Relays a datagram to the old process that still serves its connection. May be called from any event loop.
      *
+     * @param tag identifies that process, and is taken from the datagram's connection ID
      * @return false if there is no such process
      */
     boolean forward(int tag, InetAddress local, InetSocketAddress client, ByteBuf datagram) {

@@ -163,12 +163,15 @@ public final class Http3Port implements DatagramService {
         return key;
     }
 
-    /** Whether connections have to end as soon as nothing is in flight. */
+    /** Returns whether this port is shutting down, so that connections must close once their requests have finished. */
     boolean drains() {
         return closeSockets != null || context.drains(listener);
     }
 
-    /** Counts a connection until {@link #release}. Returns false if the sockets are being closed. */
+    /**
+     * Keeps the port's sockets open for a new connection, until the connection calls {@link #release}. Returns false if
+     * the sockets are already being closed.
+     */
     boolean retain() {
         return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
@@ -241,7 +244,7 @@ public final class Http3Port implements DatagramService {
         }
     }
 
-    /** The sockets stay open until the last connection has ended. */
+    /** Stops accepting connections. The sockets stay open until the last connection has ended. */
     @Override
     public void close(Runnable closing) {
         listener.http3(false);

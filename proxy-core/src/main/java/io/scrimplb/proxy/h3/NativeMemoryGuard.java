@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * are closed. Runs on one event loop.
  */
 final class NativeMemoryGuard {
-    /** Maximum memory cost, in bytes, of one received byte. */
+    /** In the worst case, quiche allocates this many bytes of memory for each byte that it receives. */
     static final int AMPLIFICATION = 32;
 
     /** Connections with at most this many unread bytes are normally not closed. */
@@ -31,15 +31,15 @@ final class NativeMemoryGuard {
     static final int SLACK_BYTES = 8 << 20;
 
     /**
-     * A connection with at most this many unread bytes, slightly more than a handshake, is never closed to free memory.
-     * This threshold replaces {@link #HARMLESS_BYTES} once the excess memory use passes {@link #SLACK_BYTES}.
+     * A connection with at most this many unread bytes is never closed by this guard, however short memory is. The
+     * value is slightly more than a client sends in a normal handshake.
      */
     static final int HANDSHAKE_BYTES = 4 * 1024;
 
     /** Number of received bytes between memory checks. */
     static final int INTERVAL_BYTES = 64 * 1024;
 
-    /** A connection as the guard sees it. */
+    /** A connection that the guard may close to free memory. */
     interface Suspect {
         /** Returns the bytes received on the connection minus the bytes that its streams have read. */
         long unexplainedBytes();
@@ -65,7 +65,10 @@ final class NativeMemoryGuard {
         this.ceiling = ceiling;
     }
 
-    /** Returns the current resident memory plus the amount by which the heap and direct buffers may still grow. */
+    /**
+     * Returns the most resident memory that the JVM alone is expected to need. This is the current amount, plus room
+     * for the heap and direct buffers to reach their limits. Anything beyond it is attributed to quiche.
+     */
     static long ceilingOfProcess() {
         Runtime jvm = Runtime.getRuntime();
         return residentBytes() + jvm.maxMemory() - (jvm.totalMemory() - jvm.freeMemory()) + MemoryBudget.DIRECT_BYTES;
@@ -105,7 +108,7 @@ final class NativeMemoryGuard {
                 .filter(one -> one.bytes > harmless)
                 .sorted(Comparator.comparingLong(Ranked::bytes).reversed())
                 .toList();
-        // Close connections until an estimated twice the excess is freed, which leaves room for growth until the next
+        // Close the worst connections first. Aim to free twice the excess, to leave room for growth until the next
         // check.
         for (int i = 0; i < ranked.size() && excess > 0; i++) {
             excess -= ranked.get(i).bytes * AMPLIFICATION / 2;

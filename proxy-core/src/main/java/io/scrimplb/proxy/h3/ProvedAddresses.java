@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProvedAddresses {
     /**
-     * In quiche, a path state of at least this value means that the client has answered the path challenge. Netty
-     * reports the same fact as an event, but a round trip later.
+     * The lowest of quiche's path states in which the client has proved that it owns its new address. We poll this
+     * state because Netty's validation event arrives a round trip later.
      */
     private static final long ANSWERED = 2;
 
@@ -36,7 +36,10 @@ final class ProvedAddresses {
         }
     }
 
-    /** Starts watching for the validation of a new source address, which may be spoofed. */
+    /**
+     * Records that a packet came from a new address. The address may be spoofed, so sending to it stays limited until
+     * quiche has validated it.
+     */
     void seen(InetAddress address) {
         if (connection.isOpen() && !proved.contains(address)) {
             unwatch();

@@ -39,7 +39,11 @@ final class QuicInternals {
 
     private QuicInternals() {}
 
-    /** @throws LinkageError if this version of Netty has incompatible internals */
+    /**
+     * Forces this class to initialize, which verifies that Netty's internals are accessible.
+     *
+     * @throws LinkageError if this version of Netty has incompatible internals
+     */
     static void check() {}
 
     /**
@@ -55,8 +59,8 @@ final class QuicInternals {
     }
 
     /**
-     * Returns whether the codec has read a partial frame. The codec would mistake a stream that ends at this point for
-     * a complete request.
+     * Returns whether Netty's codec is in the middle of a frame. If the stream ends there, the request is truncated,
+     * but the codec would report it as complete.
      */
     static boolean isInsideFrame(QuicStreamChannel stream) {
         ChannelHandler codec = stream.pipeline().get(CODEC);

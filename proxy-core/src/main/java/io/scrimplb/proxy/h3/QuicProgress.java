@@ -17,7 +17,10 @@ final class QuicProgress {
     /** Lower bound on a packet's overhead: flags, connection ID, packet number and tag. */
     private static final int PACKET_BYTES = 1 + ConnectionIds.LENGTH + 1 + 16;
 
-    /** This time plus four round trips exceeds QUIC's retransmission timeout (RFC 9002, 6.2.1). */
+    /**
+     * The fixed part of the time allowed for a client to react to a packet. Four round trips are added to it, so that
+     * the total exceeds QUIC's retransmission timeout (RFC 9002, 6.2.1).
+     */
     private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
     private static final int PROBE_ROUND_TRIPS = 4;
@@ -56,7 +59,11 @@ final class QuicProgress {
         sentNanos = nowNanos;
     }
 
-    /** @param blocked whether a stream waits to send */
+    /**
+     * Updates the estimates from the connection's current statistics.
+     *
+     * @param blocked whether any stream is waiting to send
+     */
     void update(QuicChannel connection, boolean blocked, long nowNanos) {
         QuicConnectionStats stats = connection.collectStats().getNow();
         if (stats == null) {
@@ -97,7 +104,10 @@ final class QuicProgress {
         return unreadBytes;
     }
 
-    /** Returns the frame bytes received minus the bytes read by streams. This is an upper bound on the unread data. */
+    /**
+     * Returns an upper bound on the received data that quiche is still buffering. It is the payload of all received
+     * packets, minus the bytes that streams have read.
+     */
     long unexplainedBytes(QuicChannel connection) {
         QuicConnectionStats stats = connection.collectStats().getNow();
         return stats == null ? 0 : stats.recvBytes() - stats.recv() * PACKET_BYTES - allReadBytes;
@@ -118,8 +128,8 @@ final class QuicProgress {
     }
 
     /**
-     * Returns whether everything appears to be acknowledged, meaning that nothing was retransmitted recently and the
-     * client has been heard from since the last packet.
+     * Guesses whether the client has acknowledged all data. This is assumed if the client has responded since our last
+     * packet, and quiche has had time to retransmit but has not done so.
      */
     private boolean isAcknowledged(long nowNanos) {
         return quietNanos(nowNanos) > reactionNanos() && heardNanos - sentNanos >= 0;

@@ -58,12 +58,11 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     static final double MAX_UTILIZATION = 0.5;
 
     /**
-     * The amount of unread data that a client can always send before connection-level flow control blocks all its
-     * requests. It is half of the initial connection window, because quiche renews credit only after half of the window
-     * has been read.
+     * How many unread bytes a connection can always hold before flow control blocks all its requests. The initial
+     * connection window is twice this size, because quiche extends the window only after half of it has been read.
      *
-     * <p>One stalled upload should not reach this amount. The value is therefore far above a stream's initial window,
-     * which quiche enlarges for distant clients and Netty cannot cap.
+     * <p>The value is far above a stream's initial window, so that one stalled upload does not block the connection.
+     * The margin is needed because quiche enlarges stream windows for distant clients, and Netty cannot limit that.
      */
     static final int ASSURED_WINDOW_BYTES = 1024 * 1024;
 
@@ -94,8 +93,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final AmplificationLimit amplification = new AmplificationLimit();
 
     /**
-     * Maps a client-chosen connection ID to the source address that started the handshake. Only handshakes without a
-     * Retry token are listed. All later datagrams of a handshake must come from the same address.
+     * The source address of each handshake that began without address validation, keyed by the connection ID that the
+     * client chose. Datagrams with that ID from any other address are dropped.
      *
      * <p>This check is needed because Netty replies to the source of the latest datagram. An attacker could start from
      * a spoofed address that an {@code allow} filter permits, and then finish the handshake from its real address.
@@ -140,7 +139,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns the offset of the destination connection ID, or -1 if its length differs from that of this proxy's IDs.
+     * Returns the offset of the datagram's destination connection ID. Returns -1 if the ID has the wrong length to have
+     * been issued by this proxy.
      */
     static int ownIdOffset(ByteBuf datagram) {
         int start = datagram.readerIndex();
@@ -191,7 +191,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         loop.memory().enforce();
     }
 
-    /** Reads a datagram that has arrived at another socket, or in another process. */
+    /**
+     * Processes a datagram that belongs to this socket, but was received and forwarded by another socket or process.
+     */
     void passed(InetSocketAddress client, byte[] datagram) {
         loop.tick();
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
@@ -205,7 +207,11 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         loop.memory().enforce();
     }
 
-    /** @param own whether the prefix of the destination ID indicates that this socket issued it */
+    /**
+     * Checks a datagram, and either drops it or passes it to the QUIC codec.
+     *
+     * @param own whether its destination connection ID appears to have been issued by this socket
+     */
     private void read(ChannelHandlerContext ctx, DatagramPacket packet, boolean own) {
         ByteBuf datagram = packet.content();
         int size = datagram.readableBytes();
@@ -275,8 +281,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (resources.exchanges().context().bans().contains(sender)) {
             return DropReason.REFUSED;
         }
-        // A packet with a connection ID that we issued continues a handshake or carries a Retry token, so let it
-        // through even if no new connections are accepted. The limits are checked again when the connection is set up.
+        // Drop a new client's packet if we cannot accept connections. A client that uses a connection ID from us has
+        // already begun its handshake, so let it continue. The limits are checked again when its connection is set up.
         return own || (!port.drains() && hasRoom(loop) && port.tls().first() != null) ? null : DropReason.LIMIT;
     }
 

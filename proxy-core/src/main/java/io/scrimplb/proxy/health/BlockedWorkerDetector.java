@@ -15,7 +15,9 @@ package io.scrimplb.proxy.health;
  * values.
  */
 public final class BlockedWorkerDetector {
-    /** Time after which a new connection without a response counts as waiting. */
+    /**
+     * If a new connection gets no response for this long, the endpoint's workers may be blocked by idle connections.
+     */
     public static final long WAIT_NANOS = 150_000_000L;
 
     /**
@@ -33,8 +35,8 @@ public final class BlockedWorkerDetector {
     private static final int MAX_PENALTY = 4096;
 
     /**
-     * What the proxy has done so far to free an endpoint worker for a new connection that is waiting for its first
-     * response.
+     * The progress of the test for blocked workers. The test closes an idle connection and observes whether a waiting
+     * connection then gets its response.
      */
     private enum Relief {
         NONE,
@@ -67,9 +69,8 @@ public final class BlockedWorkerDetector {
     /**
      * Records that a health check has timed out.
      *
-     * <p>If an idle connection is suspected of blocking the endpoint's worker, keep-alive is turned off for the maximum
-     * period at once, because further timeouts would make the endpoint unhealthy. The same happens if such a connection
-     * is found later.
+     * <p>The check may have been blocked by an idle connection, and further timeouts would mark the endpoint unhealthy.
+     * Any sign of such blocking, now or later, therefore turns keep-alive off for the maximum period at once.
      */
     public void checkTimedOut(long nowNanos) {
         checkTimedOut = true;
@@ -96,9 +97,9 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Records a complete response on a reused connection. If the endpoint served a new connection since this
-     * connection's previous response, it has handled two open connections at once. It is then known to have several
-     * workers.
+     * Records a complete response on a reused connection. The connection has been open since its previous response at
+     * {@code previousResponseNanos}. If the endpoint served a new connection in that time, it can evidently handle
+     * several connections at once.
      */
     public void servedAgain(long previousResponseNanos) {
         if (!concurrent && previousResponseNanos != 0 && newConnectionServedNanos - previousResponseNanos > 0) {
@@ -130,12 +131,13 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Returns whether the caller must close a connection after its response instead of pooling it.
+     * Returns whether the caller must close a connection after its response, because leaving it idle might block the
+     * endpoint's worker.
      *
-     * <p>Each detection of a blocked worker turns keep-alive off for longer. To keep occasional false detections from
-     * adding up, a call with {@code alone} set while keep-alive is on shortens the next such period by one response.
+     * <p>Each time a blocked worker is detected, keep-alive is turned off for longer. Occasional false alarms should
+     * not add up, so that period shrinks again as the endpoint serves single requests with keep-alive on.
      *
-     * @param alone whether the endpoint has no other request
+     * @param alone whether the endpoint has no other request in flight
      */
     public boolean shouldCloseAfterResponse(boolean alone, long nowNanos) {
         if (concurrent) {
@@ -164,7 +166,10 @@ public final class BlockedWorkerDetector {
         return reported != 0 && nowNanos - reported < REPORT_NANOS;
     }
 
-    /** Returns whether a new connection recently had to wait while another connection was idle. */
+    /**
+     * Returns whether idle connections are suspected of blocking the endpoint's workers. This is the case if a new
+     * connection recently had to wait while another one was idle.
+     */
     public boolean mayLackWorkers(long nowNanos) {
         return suspectedNanos != 0 && nowNanos - suspectedNanos < SUSPICION_NANOS;
     }

@@ -39,7 +39,11 @@ public record Ejection(
         return (long) (rest * (1 - JITTER * random));
     }
 
-    /** @param hurry whether requests are waiting for the endpoint, in which case the minimum backoff applies */
+    /**
+     * Returns whether it is time to probe the ejected endpoint again.
+     *
+     * @param hurry whether requests are waiting for the endpoint, in which case the minimum backoff applies
+     */
     boolean trialIsDue(long nowNanos, boolean hurry) {
         long rest = hurry && !inTrial ? Math.min(reason.firstRestNanos(), restNanos) : restNanos;
         return nowNanos - fromNanos >= rest;

@@ -24,8 +24,8 @@ public final class EjectionState {
     static final long RESTART_NANOS = 30_000_000_000L;
 
     /**
-     * How long an endpoint may be unreachable before the cause is assumed to be more than one lost packet. TCP
-     * retransmits a lost packet after 1 s (RFC 6298, 2.1).
+     * How long connection timeouts are attributed to a lost packet instead of a dead endpoint. TCP retransmits a lost
+     * packet after 1 s (RFC 6298, 2.1), so a live endpoint should answer within this time.
      */
     static final long LOST_PACKET_NANOS = 1_500_000_000L;
 
@@ -83,7 +83,10 @@ public final class EjectionState {
         };
     }
 
-    /** Returns whether the endpoint is ejected because of its responses rather than connection failures. */
+    /**
+     * Returns whether the endpoint is ejected because its responses were missing or were errors. Returns false if it is
+     * ejected because connections fail.
+     */
     boolean isJudged() {
         Ejection now = current.get();
         return now != null && !now.reason().unreachable();
@@ -98,14 +101,17 @@ public final class EjectionState {
         return now == null || refused || now.reason() != EjectionReason.UNREACHABLE ? 0 : nowNanos - now.sinceNanos();
     }
 
-    /** Records that a request is pending at the endpoint and that its host is alive. */
+    /**
+     * Records that the endpoint's host is still alive at the TCP level while a request waits for its response. This
+     * suggests that the endpoint is busy and not dead.
+     */
     public void busy(long nowNanos) {
         busyNanos = nowNanos;
     }
 
     /**
-     * Returns whether the endpoint was recently {@link #busy}. If so, a connect timeout only means that its backlog is
-     * full.
+     * Returns whether the endpoint was recently seen to be alive but {@link #busy}. If so, a connect timeout only means
+     * that its listen backlog is full.
      */
     public boolean isBusy(long nowNanos) {
         long seen = busyNanos;
@@ -196,7 +202,10 @@ public final class EjectionState {
         return before != null && before.reason().unreachable() && comeBack(before, nowNanos);
     }
 
-    /** Records a response, which ends an ejection caused by missing responses or a full backlog. */
+    /**
+     * Records a response from the endpoint. This restores the endpoint if it was ejected for not responding, or for
+     * being too busy to accept connections.
+     */
     public void answered(long nowNanos) {
         Ejection before = current.get();
         boolean refuted = before != null

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * application is running ({@link #liveness}). This class is thread-safe and takes no locks.
  */
 public final class EndpointHealth {
-    /** Minimum interval between unscheduled checks, which clients and members can trigger. */
+    /**
+     * Minimum interval between extra health checks of an endpoint that seems not to be ready. A 503 response or a
+     * report from a cluster member triggers such a check, so the rate has to be limited.
+     */
     static final long DOUBT_PAUSE_NANOS = 1_000_000_000L;
 
     private static final AtomicReferenceFieldUpdater<EndpointHealth, HealthState> STATE =
@@ -34,8 +37,8 @@ public final class EndpointHealth {
     private volatile @Nullable Checker checker;
 
     /**
-     * The {@link System#nanoTime()} at which the endpoint's member last suspended or resumed traffic to it, or 0 if
-     * that has never happened.
+     * The {@link System#nanoTime()} at which the endpoint was last paused, put to sleep or resumed, or 0 if it never
+     * was. Older connections may lead to a process that has since stopped.
      */
     private volatile long releasedNanos;
 
@@ -66,8 +69,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Stops requests from waiting for this paused or sleeping endpoint. Called when the endpoint's member has stopped
-     * reporting, because the endpoint can resume only through a report from that member.
+     * Stops requests from waiting for this endpoint while it is paused or asleep. Only the cluster member that runs the
+     * endpoint can resume it, so call this when that member is no longer reporting.
      */
     public void abandonHolds() {
         update(before -> before.withHoldsAbandoned(Instant.now()));
@@ -88,7 +91,10 @@ public final class EndpointHealth {
         update(before -> before.withCheckTimedOut(timedOut, nowNanos, Instant.now()));
     }
 
-    /** Applies a transition atomically, and then starts the health checks that it calls for. */
+    /**
+     * Atomically applies {@code transition} to the health state. Then triggers a health check if the change requires
+     * one, for example because the endpoint has returned to service.
+     */
     private void update(UnaryOperator<HealthState> transition) {
         Checker checks = checker;
         HealthState before;
@@ -139,8 +145,9 @@ public final class EndpointHealth {
     }
 
     /**
-     * Call this before ending an ejection. If the endpoint was considered dead, it must pass a new health check,
-     * because a restarted application may accept connections before it is ready.
+     * Prepares an ejected endpoint for receiving requests again; call this just before restoring it. An endpoint that
+     * was considered dead must first pass a new health check, because a restarted application may accept connections
+     * before it is ready.
      */
     public void returns(long nowNanos) {
         Checker checks = checker;
@@ -151,8 +158,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Returns whether the caller should ask for the endpoint to be woken up. While the endpoint sleeps, only the first
-     * call after each report from its member returns true.
+     * Returns true if the endpoint is asleep and the caller should send a wake-up request. To avoid duplicates, further
+     * calls return false until the endpoint's state is next reported or configured.
      */
     public boolean askToWake() {
         return hold() == Hold.SLEEPING && wakeUpAsked.compareAndSet(false, true);
@@ -217,8 +224,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Returns every reason to avoid the endpoint, with the time since which it has applied. The map is empty if the
-     * endpoint is {@link #fit} and its version is allowed to serve.
+     * Returns the reasons why requests currently avoid the endpoint, each with the time at which it arose. The map is
+     * empty if the endpoint is {@link #fit} and does not run a standby version.
      */
     public Map<EndpointFact, Instant> facts() {
         Map<EndpointFact, Instant> facts = state.copyFacts();
@@ -239,15 +246,17 @@ public final class EndpointHealth {
     }
 
     /**
-     * Returns whether requests and health checks are suspended at the request of the member that runs this endpoint.
+     * Returns whether the endpoint's application has been deliberately stopped, for example for a deploy or to sleep.
+     * It then gets no requests or health checks.
      */
     public boolean isHeld() {
         return state.isHeld();
     }
 
     /**
-     * Returns whether a connection opened at the given {@link System#nanoTime()} may lead to a process that has since
-     * been stopped or replaced.
+     * Returns whether a connection that dates from {@code nanos}, a {@link System#nanoTime()} value, is too old to
+     * reuse. This is the case if the application has been paused or resumed since then, or is paused now, because the
+     * process at the other end may be gone.
      */
     public boolean outdates(long nanos) {
         long released = releasedNanos;
@@ -255,7 +264,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Returns whether the endpoint is waiting for a check that was requested after the given {@link System#nanoTime()}.
+     * Returns whether the endpoint is waiting for a health check result, and began to wait after {@code nanos}, a
+     * {@link System#nanoTime()} value.
      */
     public boolean becameUncheckedAfter(long nanos) {
         return state.becameUncheckedAfter(nanos);

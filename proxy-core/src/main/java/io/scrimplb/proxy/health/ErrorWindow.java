@@ -22,7 +22,10 @@ public final class ErrorWindow {
 
     private final AtomicInteger all = new AtomicInteger();
 
-    /** 32 two-bit counters that saturate at 2. Each client is hashed to one of them. */
+    /**
+     * The error counts by client, packed into 32 counters of two bits each. A client's address is hashed to select a
+     * counter, which stops counting at 2.
+     */
     private final AtomicLong byClient = new AtomicLong();
 
     private volatile boolean begun;
@@ -94,8 +97,8 @@ public final class ErrorWindow {
     }
 
     /**
-     * Returns the number of responses since the latest window began, or the endpoint's total if it has had no recent
-     * errors.
+     * Returns the number of responses over which the recent errors were counted. The argument {@code responses} is the
+     * endpoint's all-time total, which is returned unchanged if there were no recent errors.
      */
     long responses(long responses, long nowNanos) {
         return isRecent(nowNanos) ? responses - responsesBefore : responses;

@@ -10,15 +10,15 @@ import java.util.random.RandomGenerator;
  */
 public final class HealthCheckState {
     /**
-     * Maximum check interval while the latest result contradicts the current state. A failure or recovery is thus
-     * confirmed within seconds, whatever the configured interval.
+     * Maximum delay before the next check when a healthy endpoint has just failed a check, or an unhealthy one has just
+     * passed. This confirms the change within seconds, even if the configured interval is long.
      */
     static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Minimum interval between checks of a healthy endpoint that another load balancer is responsible for. These spot
-     * checks are needed because that load balancer may have stopped, may be unable to reach the endpoint, or may not
-     * know about it.
+     * Minimum interval between checks of a healthy endpoint whose regular checks are run by another load balancer. This
+     * proxy still checks occasionally, because the other load balancer may have stopped, or may not know or reach the
+     * endpoint.
      */
     static final long SPOT_CHECK_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -40,7 +40,10 @@ public final class HealthCheckState {
     /** Number of short-interval checks remaining for a starting application. */
     private int starting;
 
-    /** Number of consecutive results that contradict the current state. */
+    /**
+     * The number of consecutive failed checks while the endpoint is healthy, or of consecutive passed checks while it
+     * is unhealthy.
+     */
     private int contradictions;
 
     /**
@@ -112,7 +115,11 @@ public final class HealthCheckState {
         return (long) (random.nextDouble() * spec.interval().toNanos());
     }
 
-    /** @param own whether this load balancer is responsible for the endpoint's regular checks */
+    /**
+     * Returns the delay until the next health check.
+     *
+     * @param own whether this load balancer is responsible for the endpoint's regular checks
+     */
     public long nextDelayNanos(HealthCheckSpec spec, boolean own) {
         long nanos = spec.interval().toNanos();
         if (contradictions > 0 || undecided || starting > 0) {

@@ -31,16 +31,19 @@ public final class HealthState {
         static final Configured DEFAULT = new Configured(false, false, AdminState.ENABLED, false, false, true);
     }
 
-    /** What the endpoint's member last reported. A report takes effect sooner than a new spec. */
+    /**
+     * The endpoint's status as last reported by the cluster member that runs it. Reports are applied directly, so they
+     * take effect without waiting for a new spec.
+     */
     public record Reported(boolean leaving, boolean draining, boolean ready, Hold hold) {
         static final Reported DEFAULT = new Reported(false, false, true, Hold.NONE);
     }
 
     /**
-     * What this proxy's health checks have found. Each component is null if it does not apply.
+     * The results of this proxy's health checks.
      *
-     * @param dueNanos when the endpoint began to wait for its first result
-     * @param lateNanos when its checks began to fail only by timing out
+     * @param dueNanos when the endpoint began to wait for its first result, or null if it is not waiting
+     * @param lateNanos when the current run of check timeouts began, or null if the latest check did not time out
      */
     private record Check(
             @Nullable FailedCheck failure,
@@ -132,8 +135,9 @@ public final class HealthState {
     }
 
     /**
-     * Discards the health check results when the member suspends or resumes traffic to the endpoint. The endpoint need
-     * not pass a new check first, because a member resumes traffic only after it has seen the application work.
+     * Returns {@code next}, with the health check results cleared if the endpoint has just been paused or resumed. A
+     * resumed endpoint counts as healthy at once, because its cluster member has already verified that the application
+     * works.
      */
     private HealthState afterHold(HealthState next, Instant now) {
         return next.isHeld() == isHeld() ? next : next.with(Check.PASSED, now);

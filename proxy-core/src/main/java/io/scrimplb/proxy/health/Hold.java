@@ -1,8 +1,9 @@
 package io.scrimplb.proxy.health;
 
 /**
- * Indicates whether a member has suspended traffic to an endpoint. A member does so when it deliberately stops the
- * application, or just before. A held endpoint receives no requests or health checks, and does not count as failed.
+ * Says whether an endpoint's application has been stopped on purpose, for example for a deploy or because it was idle.
+ * The cluster member that runs the application sets a hold when it stops the application, or just before. An endpoint
+ * on hold receives no requests or health checks, and does not count as failed.
  */
 public enum Hold {
     NONE,
@@ -11,7 +12,10 @@ public enum Hold {
      * asked. Requests wait if there is no other endpoint.
      */
     PAUSED,
-    /** Like {@link #PAUSED}, but the member starts the application only when it is told that requests are waiting. */
+    /**
+     * The application is stopped until it is needed. Requests wait as for {@link #PAUSED}, but the proxy must ask the
+     * endpoint's cluster member to start the application.
+     */
     SLEEPING,
     /** The member failed to start the application and is not retrying for now. Requests do not wait. */
     START_FAILED;

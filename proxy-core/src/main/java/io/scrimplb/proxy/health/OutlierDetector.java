@@ -7,10 +7,12 @@ import java.util.List;
  * endpoints point to the request, the application or its database, and ejection would not help.
  */
 public final class OutlierDetector {
-    /** Minimum error rate of an outlier. */
+    /** An endpoint is ejected for errors only if at least this fraction of its responses are errors. */
     static final double LEAST_SHARE = 0.5;
 
-    /** Minimum ratio of an outlier's error rate to that of the other endpoints. */
+    /**
+     * An endpoint is ejected for errors only if its error rate is at least this many times that of the other endpoints.
+     */
     static final int TIMES_WORSE = 4;
 
     /** Minimum number of responses from other endpoints needed for a comparison. */

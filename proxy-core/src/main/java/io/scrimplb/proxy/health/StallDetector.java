@@ -17,7 +17,10 @@ public final class StallDetector {
     /** Minimum wait that counts as a stall. Most garbage collection pauses are shorter. */
     static final long LEAST_WAIT_NANOS = 100_000_000L;
 
-    /** A stall must also last this many times the endpoint's typical response time. */
+    /**
+     * A request must wait at least this many times the endpoint's typical response time before the endpoint counts as
+     * stalled.
+     */
     static final int USUAL_FACTOR = 4;
 
     /**
@@ -57,7 +60,8 @@ public final class StallDetector {
      * Records how long a request has been waiting for its response.
      *
      * @param usualNanos the endpoint's typical response time, or 0 if unknown
-     * @return whether the caller must now watch the endpoint until {@link #endWatch}
+     * @return true if the endpoint is stalled and nobody is probing it yet. The caller must then have it probed until
+     *     {@link #endWatch} returns true
      */
     public boolean waiting(long waitedNanos, long usualNanos, long nowNanos) {
 
@@ -83,9 +87,9 @@ public final class StallDetector {
     }
 
     /**
-     * Records that a connection closed before its response.
+     * Records that the endpoint closed a connection without responding.
      *
-     * @return see {@link #waiting}
+     * @return whether the caller must have the endpoint probed, as for {@link #waiting}
      */
     public boolean reset(long nowNanos) {
         if (!isTrusted(nowNanos)) {
@@ -103,8 +107,8 @@ public final class StallDetector {
     }
 
     /**
-     * Returns true if the background task that probes this endpoint can stop, and records that it has stopped. Returns
-     * false if the endpoint is still stalled and the task must continue.
+     * Called by the task that probes a stalled endpoint when it wants to finish. Returns true if it may, or false if
+     * the endpoint is still stalled and the task must continue.
      */
     public boolean endWatch() {
         watched.set(false);

@@ -61,15 +61,15 @@ public final class RequestPath {
     private static final int MAX_WORK = 32 * 1024;
 
     /**
-     * Number of scans charged to the work limit for each interpretation of a path. These cover shortening the
-     * interpretation, choosing which transformations apply, finding aliases and comparing with rules. Each
-     * transformation that is applied counts as one more scan.
+     * The fixed cost of processing one interpretation of a path, measured in scans of its bytes. It covers shortening
+     * the path, selecting transformations, finding aliases and matching rules. Each transformation that is applied
+     * costs one more scan.
      */
     private static final int PASSES_PER_READING = 3;
 
     /**
-     * Maximum length of a path after the parts that cannot affect any rule have been removed. Finding all
-     * interpretations of a longer path would exceed {@link #MAX_WORK}.
+     * Maximum path length for which all interpretations are computed, because a longer path would exceed {@link
+     * #MAX_WORK}. Parts of the path that cannot affect any route or filter do not count towards the length.
      */
     private static final int MAX_READING_BYTES = MAX_WORK / 16;
 
@@ -90,9 +90,8 @@ public final class RequestPath {
     }
 
     /**
-     * Maximum length of the prefix that all interpretations of a path have in common (see {@link #beginning}). That
-     * prefix is used to rule out configured paths cheaply. A configured path that matches this many bytes is compared
-     * with every interpretation.
+     * Maximum length of the unambiguous prefix that {@link #beginning} returns. That prefix only serves to rule out
+     * configured paths quickly, so it is safe to cut it short.
      */
     private static final int MAX_BEGINNING_BYTES = 256;
 
@@ -156,21 +155,23 @@ public final class RequestPath {
     private @Nullable List<Alias> aliases;
 
     /**
-     * The number of leading bytes for which the cached {@link #readings} and {@link #aliases} are accurate. A
-     * comparison with a longer configured path needs a new search.
+     * How many leading bytes of the cached {@link #readings} and {@link #aliases} are accurate. To save work, only the
+     * start of a long path is analysed. The cache is recomputed if a caller needs more bytes.
      */
     private int knownReach;
 
     /**
-     * The smallest number of leading bytes for which this path turned out to have too many interpretations. The search
-     * is not repeated for this many bytes or more, because it would fail again.
+     * Remembers a failed analysis: the first {@code failedReach} bytes of this path had too many interpretations. Later
+     * attempts to analyse at least as many bytes fail at once, without repeating the work.
      */
     private int failedReach = Integer.MAX_VALUE;
 
     /**
-     * Another name under which some programs know the resource at a path.
+     * Another path that some applications treat as the same resource. For example, {@code /blog/admin} is an alias of
+     * {@code /blog/index.php/admin}.
      *
-     * @param directory the leading directories that the alias and the path have in common, with a slash at the end
+     * @param directory the leading directories that both paths share, with a trailing slash; {@code /blog/} in the
+     *     example
      */
     public record Alias(String path, String directory) {}
 
@@ -308,8 +309,9 @@ public final class RequestPath {
     }
 
     /**
-     * Returns a prefix that is the same in every interpretation and alias of this path. The prefix may end inside a
-     * segment, and may be empty.
+     * Returns a prefix of this path on which all applications agree, however they interpret the rest. For example, the
+     * result for {@code /docs/a%2Fb} is {@code /docs/a}. All aliases of the path start with it too. The prefix may be
+     * empty.
      */
     public String beginning() {
         String known = beginning;
@@ -328,8 +330,8 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether the character at this index is the same in every interpretation and alias of the path, assuming
-     * that all earlier characters are.
+     * Returns whether the unambiguous prefix of the path can be extended by the character at {@code index}. It cannot
+     * if an application might decode or remove that character.
      */
     private boolean isCertain(int index) {
         char c = text.charAt(index);
@@ -341,11 +343,12 @@ public final class RequestPath {
     }
 
     /**
-     * Returns how many leading bytes of this path must be examined to match it against the configured paths. This is
-     * the length of the longest configured path whose match could depend on the interpretation, or 0 if there is none.
+     * Returns how many leading bytes of this path must be checked for ambiguity before it is matched against the paths
+     * in {@code configured}.
      *
-     * <p>All interpretations start with the same text (see {@link #beginning}), so only configured paths that also
-     * start with it, ignoring case, are considered.
+     * <p>Ambiguity matters only for configured paths that start with this path's {@link #beginning unambiguous prefix},
+     * ignoring case. For example, no interpretation of {@code /docs/a%2Fb} can match {@code /admin}. The result is the
+     * length of the longest configured path that does start with the prefix, or 0 if there is none.
      */
     public int reach(List<String> configured) {
         int reach = 0;
@@ -532,12 +535,12 @@ public final class RequestPath {
     }
 
     /**
-     * Shortens a path to speed up the search for its interpretations, without affecting the first {@code reach} bytes
-     * of any of them. It truncates long runs of {@linkplain #isOrdinary bytes without special meaning} and drops the
-     * unneeded end.
+     * Shortens the path {@code reading} so that its interpretations are cheaper to find. Only their first {@code reach}
+     * bytes have to be right, so this method drops the end of the path and truncates long runs of {@linkplain
+     * #isOrdinary bytes without special meaning}.
      *
-     * <p>If an application {@linkplain #mayLoseSegments() might drop segments}, the path is returned unchanged, because
-     * any part of it could move to the front.
+     * <p>A path that {@linkplain #mayLoseSegments() might lose segments} is returned unchanged, because its end could
+     * move to the front, as in {@code /long/../admin}.
      */
     private String shorten(String reading, int reach) {
         // Keep some extra bytes, because an alias may remove "/index.php", and because a comparison also looks at the
@@ -585,7 +588,10 @@ public final class RequestPath {
         return b < 0 ? (b & 0x0e) != 0 : !isPadding(b) && !isSeparator(b) && b != '%' && b != ':' && b != '$';
     }
 
-    /** The work of one pass over a path: four units for each slash or percent sign, and one for any other byte. */
+    /**
+     * Estimates the work of scanning {@code path} once. A slash or percent sign costs four units, and any other byte
+     * costs one.
+     */
     private static int cost(byte[] path) {
         int cost = 0;
         for (byte b : path) {
@@ -622,7 +628,7 @@ public final class RequestPath {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
-    /** Whether a byte ends a segment or the path for some programs. */
+    /** Returns whether some applications treat this byte as the end of a segment or of the whole path. */
     private static boolean isSeparator(int c) {
         return SEPARATORS[c & 0xff];
     }
@@ -724,7 +730,11 @@ public final class RequestPath {
         return length;
     }
 
-    /** Appends a byte, decodes every escape and overlong sequence that it completes, and returns the new length. */
+    /**
+     * Appends {@code b} to the first {@code length} bytes of {@code path}, and returns the new length. If the byte
+     * completes a percent escape or an overlong UTF-8 sequence, that sequence is decoded in place. The decoded byte may
+     * in turn complete another sequence.
+     */
     private static int appendDecoded(byte[] path, int length, byte b) {
         int last = length;
         path[last] = b;
@@ -797,7 +807,7 @@ public final class RequestPath {
         return path.length;
     }
 
-    /** Removes the first segment of a path that begins with more than one slash. */
+    /** Removes the part that a URL parser would take for a host name, so that {@code //a/b} becomes {@code /b}. */
     private static int removeHost(byte[] path) {
         int slashes = 0;
         while (slashes < path.length && path[slashes] == '/') {
@@ -879,14 +889,17 @@ public final class RequestPath {
         return path[last - 2] == (byte) 0x80 && last > 2 && path[last - 3] == (byte) 0xf0 ? last - 3 : -1;
     }
 
-    /** The last two bytes of an overlong sequence hold the seven bits of an ASCII character. */
+    /**
+     * Decodes the overlong UTF-8 sequence that ends at index {@code last}. It encodes an ASCII character, so only its
+     * last two bytes matter.
+     */
     private static byte overlongValue(byte[] path, int last) {
         return (byte) ((path[last - 1] & 1) << 6 | (path[last] & 0x3f));
     }
 
     /**
-     * Removes NTFS stream suffixes. If a segment contains a stream type, everything from its first colon onward is
-     * removed. A segment that becomes empty is dropped.
+     * Removes NTFS stream suffixes from each segment, so that {@code /a.txt::$DATA} becomes {@code /a.txt}. A segment
+     * that becomes empty is dropped.
      */
     private static int removeStreams(byte[] path) {
         int length = 0;
@@ -912,7 +925,10 @@ public final class RequestPath {
         return path[at] == '$' && path[at - 1] == ':';
     }
 
-    /** Removes dots and blanks from the end of each segment, and leaves out a segment that has nothing else. Dot segments stay. */
+    /**
+     * Removes trailing dots and blanks from each segment, as Windows does. A segment that becomes empty is dropped. The
+     * segments {@code .} and {@code ..} are left unchanged.
+     */
     private static int removePadding(byte[] path) {
         int length = 0;
         for (int slash = 0, end; slash < path.length; slash = end) {
@@ -941,8 +957,8 @@ public final class RequestPath {
     }
 
     /**
-     * Appends a range of bytes to the output, and returns the output's new length. The output is the first {@code
-     * length} bytes of the same array.
+     * Copies the bytes between {@code from} and {@code to} to index {@code length} of the same array, and returns the
+     * index after the copy. Transformations use this to build their output in place.
      */
     private static int keep(byte[] path, int from, int to, int length) {
         if (from != length) {
@@ -966,7 +982,10 @@ public final class RequestPath {
         return to > from && to - from <= 2 && path[from] == '.' && path[to - 1] == '.';
     }
 
-    /** The byte that two hexadecimal digits stand for, or a negative number if they are something else. */
+    /**
+     * Returns the byte value of the hexadecimal digits {@code high} and {@code low}, or a negative number if either is
+     * not a valid digit.
+     */
     private static int escaped(int high, int low) {
         return HEX_DIGITS[high & 0xff] << 4 | HEX_DIGITS[low & 0xff];
     }

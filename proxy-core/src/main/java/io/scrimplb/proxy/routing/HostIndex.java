@@ -46,7 +46,10 @@ final class HostIndex {
         return table.get(name);
     }
 
-    /** Finds the route of a request. The exact name wins, then the longest wildcard whose paths match. */
+    /**
+     * Finds the route for a host and path. The routes of the exact host name take precedence. If none of them matches
+     * the path, the longest wildcard host with a matching route is used.
+     */
     @Nullable
     Route match(
             byte[] host,

@@ -4,8 +4,9 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies a listener to its connections. It outlives snapshot swaps and the listener itself, and snapshots use it as
- * an identity key. Thread-safe.
+ * A stable reference to a listener. Each connection keeps the handle of the listener that accepted it, and uses it to
+ * look up its routes in the current snapshot. A handle stays valid across configuration changes, and even after the
+ * listener has closed. Compared by identity. Thread-safe.
  */
 public final class ListenerHandle {
     /**
@@ -21,7 +22,7 @@ public final class ListenerHandle {
     private volatile boolean http3;
     private long retiredNanos;
 
-    /** A listener for clients. */
+    /** Creates a handle for a listener that serves ordinary clients, as opposed to parent load balancers. */
     public ListenerHandle(String name, ListenerCounters counters) {
         this(name, counters, null);
     }
@@ -46,7 +47,10 @@ public final class ListenerHandle {
         return version != null;
     }
 
-    /** Returns the endpoint version that parents reach through this listener, or null for a client-facing listener. */
+    /**
+     * Returns the application version to which this listener forwards, or null if it serves ordinary clients. A parent
+     * load balancer selects a version by connecting to that version's listener.
+     */
     public @Nullable String version() {
         return version;
     }
@@ -70,7 +74,10 @@ public final class ListenerHandle {
         retired = true;
     }
 
-    /** Whether the listener was closed so long ago that no snapshot needs its routes. */
+    /**
+     * Returns whether a closed listener's routes can be discarded. They are kept briefly after it closes, for
+     * connections that it had just accepted.
+     */
     public boolean forgotten(long nowNanos) {
         return retired && nowNanos - retiredNanos > REMEMBERED_NANOS;
     }

@@ -34,14 +34,17 @@ final class NameHashTable<V> {
     private final long start;
     private final long multiplier;
     private final int mask;
-    /** One byte of each entry's hash. Small enough to stay in the processor's caches. */
+    /**
+     * One byte of the hash of each slot's entry. A lookup scans this array first, because it is small enough to stay in
+     * the CPU cache.
+     */
     private final byte[] tags;
 
     private final @Nullable Entry<V>[] entries;
     private int size;
     private int distance;
 
-    /** A name in the form in which it is hashed, with its value. */
+    /** A key, converted to the bytes that are hashed, and its value. */
     static final class Entry<V> {
         private final int hash;
         final byte[] name;
@@ -195,7 +198,10 @@ final class NameHashTable<V> {
         return -1;
     }
 
-    /** Returns the entry at the given probe distance, which must be a result of {@link #next}. */
+    /**
+     * Returns the entry that lies {@code away} slots after the slot that {@code hash} selects. {@code away} must be a
+     * result of {@link #next}.
+     */
     Entry<V> entry(int hash, int away) {
         return Objects.requireNonNull(entries[(hash + away) & mask]);
     }

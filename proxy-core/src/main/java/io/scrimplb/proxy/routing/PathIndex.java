@@ -15,6 +15,8 @@ interface PathIndex {
     }
 
     /**
+     * Returns the route with the longest prefix that matches the path, or null if there is none.
+     *
      * @param ignoresCase selects the routes whose prefixes match regardless of ASCII case; among prefixes of equal
      *     length, an exact match wins
      */

@@ -105,7 +105,11 @@ final class PathList implements PathIndex {
         return shorter == null ? 0 : shorter.reach(beginning);
     }
 
-    /** @param beginning in lower case */
+    /**
+     * Returns whether {@code prefix} starts with {@code beginning}, ignoring ASCII case.
+     *
+     * @param beginning the bytes to look for, in lower case
+     */
     static boolean beginsWith(byte[] prefix, byte[] beginning) {
         int same = 0;
         while (same < prefix.length && same < beginning.length && Ascii.lower(prefix[same]) == beginning[same]) {

@@ -110,8 +110,8 @@ public final class ProxyContext {
     }
 
     /**
-     * Returns how long a new connection waits for its first request while draining. The client does not know about the
-     * drain and is about to send the request.
+     * Returns how long a newly accepted connection is kept open during a shutdown so that its first request can arrive.
+     * A client that has just connected is about to send one.
      */
     public long firstRequestNanos() {
         return firstRequestNanos;
@@ -125,7 +125,7 @@ public final class ProxyContext {
         return lastRequestNanos;
     }
 
-    /** Returns the networks that may connect to the listeners for parents. */
+    /** Returns the networks from which parent load balancers may connect. */
     public TrustedNetworks parents() {
         return parents;
     }

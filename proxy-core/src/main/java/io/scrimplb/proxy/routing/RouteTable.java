@@ -34,9 +34,8 @@ public final class RouteTable {
     private final int size;
 
     /**
-     * False only if no route, apart from those for {@code /}, has access control. In that case {@link
-     * #mayResembleProtectedPath} can skip its check. Once true, the flag stays true in copies of the table, even if the
-     * protected routes are removed.
+     * Whether a route for a path other than {@code /} may have access filters. If false, {@link
+     * #mayResembleProtectedPath} can skip its check. The flag is not cleared when such routes are removed.
      */
     private final boolean mayProtectPaths;
 
@@ -59,11 +58,12 @@ public final class RouteTable {
     }
 
     /**
-     * Returns a copy with the given changes.
+     * Returns a copy of this table with new routes for some hosts. To save memory, hosts with identical routes can
+     * share one path index.
      *
-     * @param changes the complete routes, by path prefix, of each changed lower-case host. An empty map removes the
-     *     host, and hosts with the same map instance share one compiled form
-     * @param alike maps additional hosts to an existing host with identical routes, whose compiled form they reuse
+     * @param changes maps each changed host, in lower case, to all its routes by path prefix. An empty map removes the
+     *     host. Hosts with the same map instance share an index
+     * @param alike maps each further changed host to a host in this table whose index it should share
      */
     public RouteTable with(Map<String, Map<String, Route>> changes, Map<String, String> alike) {
         Map<String, @Nullable PathIndex> named = new HashMap<>();
@@ -92,7 +92,10 @@ public final class RouteTable {
         return new RouteTable(named.isEmpty() ? hosts : hosts.with(named), any, unrouted, count, protects);
     }
 
-    /** Returns one representative of each group of hosts that share a compiled form. */
+    /**
+     * Returns {@code hosts} without duplicates, where hosts count as duplicates if they share the same index of routes.
+     * Hosts without routes are left out.
+     */
     public Set<String> distinct(Iterable<String> hosts) {
         Set<PathIndex> forms = Collections.newSetFromMap(new IdentityHashMap<>());
         Set<String> distinct = new HashSet<>();
@@ -150,7 +153,7 @@ public final class RouteTable {
         return route != null || anyHost == null ? route : anyHost.match(path, pathOffset, pathLength, ignoresCase);
     }
 
-    /** Finds the route for the path of a request as it is written. Allocates nothing. */
+    /** Finds the route for a request, without decoding or normalising its path. Allocates nothing. */
     public @Nullable Route match(RequestHead head) {
         return head.hasPath()
                 ? match(head, head.bytes, head.pathStart, head.pathEnd, PathIndex.EXACT_CASE)
@@ -179,9 +182,9 @@ public final class RouteTable {
     }
 
     /**
-     * Returns whether the request's path might match a different, access-controlled route if case were ignored, or if
-     * {@linkplain RequestPath#aliases another name for the same resource} were used. Allocates nothing for an
-     * unambiguous path that has no other names.
+     * Returns whether the request's path may be a disguised form of a path whose route has access filters. For example,
+     * {@code /ADMIN} and the {@linkplain RequestPath#aliases alias} {@code /index.php/admin} do not match a route for
+     * {@code /admin}, but may lead to the same page. Allocates nothing for an unambiguous path without aliases.
      */
     public boolean mayResembleProtectedPath(RequestHead head) {
         if (!mayProtectPaths || !head.hasPath() || !isDivided(head)) {
@@ -260,8 +263,8 @@ public final class RouteTable {
     }
 
     /**
-     * Returns whether the request's host is divided by path, that is, whether the path determines which route is chosen
-     * or whether there is a route at all. Allocates nothing.
+     * Returns whether routing depends on the path for the request's host. It does not if the host's only route is for
+     * {@code /}, or if the host has no routes. Allocates nothing.
      */
     public boolean isDivided(RequestHead head) {
         PathIndex closest = hosts.closest(head.bytes, head.hostStart, head.hostEnd - head.hostStart);
@@ -270,8 +273,9 @@ public final class RouteTable {
     }
 
     /**
-     * Returns whether the request's host {@linkplain #isDivided is divided by path} and may have an access-controlled
-     * route. Allocates nothing.
+     * Returns whether access filters may apply to just a part of the request's host. This requires that the host
+     * {@linkplain #isDivided is routed by path}, for example with separate routes for {@code /} and {@code /admin}.
+     * False positives are possible. Allocates nothing.
      */
     public boolean mayHaveProtectedPart(RequestHead head) {
         if (!isDivided(head)) {

@@ -14,8 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compiled form of a spec, which event loops read through one pointer. An exchange reads the pointer once and keeps the
- * snapshot. Immutable.
+ * The proxy's compiled configuration at one point in time. Immutable. A configuration change replaces the whole
+ * snapshot, so event loops can read it without locking. A request keeps using the snapshot in which it was routed.
  */
 public final class Snapshot {
     private final long revision;
@@ -123,7 +123,7 @@ public final class Snapshot {
         return all;
     }
 
-    /** The certificates of TLS listeners, and the answers to challenges. */
+    /** Returns the certificates of the TLS listeners, and the responses to pending ACME challenges. */
     public CertificateTable certificates() {
         return certificates;
     }

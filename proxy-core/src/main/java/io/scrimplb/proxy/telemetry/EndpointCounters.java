@@ -19,8 +19,9 @@ public final class EndpointCounters {
     private final AtomicInteger streams = new AtomicInteger();
 
     /**
-     * A histogram of the latencies recorded since the last call to {@link #takeLatencies}, or null before the first
-     * call. All event loops contend on this array, so it is maintained only if someone reads it.
+     * A histogram of the latencies recorded since the last call to {@link #takeLatencies}. It is null before the first
+     * call and after {@code stopCollecting}. All event loops contend on this array, so it exists only while someone
+     * needs the data.
      */
     private volatile @Nullable AtomicLongArray untaken;
 

@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 final class Acceptor extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
 
-    /** Time to wait for further connections before a socket is closed. */
+    /**
+     * While a listening socket is being closed, its backlog counts as empty once no connection has arrived for this
+     * long.
+     */
     private static final long QUIET_MILLIS = 1;
 
     /**
@@ -30,7 +33,7 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
      */
     private static final int MOST_LOOKS = 100;
 
-    /** Pause after a failure. */
+    /** How long to stop accepting connections after an accept call has failed. */
     private static final long FAILURE_PAUSE_MILLIS = 1_000;
 
     /**
@@ -57,9 +60,11 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
 
     /**
-     * @param slackDivisor limits the imbalance between loops. If another loop has n connections, this loop may have up
-     *     to {@code n + 1 + n / slackDivisor}. If the divisor is 0, this loop may have up to n
-     * @param connections creates a connection's first handler, given the loop that serves the connection
+     * Creates the acceptor for one listening socket.
+     *
+     * @param slackDivisor controls how much busier than another loop this loop may be before it passes connections on.
+     *     For example, 8 tolerates an eighth more connections, plus one. 0 tolerates no difference
+     * @param connections creates a connection's first handler, given the loop that will serve the connection
      */
     Acceptor(Loop own, List<Loop> loops, int slackDivisor, Function<Loop, ChannelHandler> connections) {
         this.own = own;

@@ -11,7 +11,10 @@ public interface BoundPort {
     /** Returns the file descriptors for handover to another process. Requires epoll. */
     List<Integer> descriptors();
 
-    /** Sets whether another process shares these sockets and serves the clients that this process does not accept. */
+    /**
+     * Sets whether another process also has these sockets open, as during a handover. If so, that process serves any
+     * clients that this one does not accept.
+     */
     void share(boolean with);
 
     boolean shared();

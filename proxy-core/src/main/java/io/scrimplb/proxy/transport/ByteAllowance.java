@@ -39,8 +39,8 @@ public final class ByteAllowance {
     public boolean take(int bytes) {
         long left = limitBytes - root.used.get() - bytes;
         ByteAllowance group = parent;
-        // Refuse if this queue, or its group as a whole, holds more than would remain free. For an empty queue, count
-        // only 3/4 of the group's bytes, so that the group's other queues cannot starve it.
+        // Refuse if this queue or its group already holds more bytes than would remain free. The group check is more
+        // lenient for an empty queue, so that busy queues in the same group cannot starve it.
         long ofGroup = group == null || group == root ? 0 : group.used.get();
         if (used.get() > left || (used.get() == 0 ? ofGroup / 4 * 3 : ofGroup) > left) {
             return false;

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects two channels of one event loop and copies bytes both ways until both sides have ended. A side is not read while the
- * other side is not ready to write. A half-close and a reset are passed on.
+ * Copies bytes in both directions between two channels on the same event loop, until both have finished sending.
+ * Reading from one channel pauses while the other cannot accept more data. Half-closes and resets are propagated.
  */
 public final class ByteRelay implements Sweepable {
     /** Receives events of a relay, on its event loop. */
@@ -51,12 +51,15 @@ public final class ByteRelay implements Sweepable {
         /** Called on every sweep while the relay is open. */
         default void lasts(long nowNanos) {}
 
-        /** Returns whether the session came through a trusted proxy and its original client matches the predicate. */
+        /**
+         * Returns whether a trusted proxy opened this session on behalf of a client whose address matches {@code
+         * clients}.
+         */
         default boolean isForwardedFor(Predicate<InetAddress> clients) {
             return false;
         }
 
-        /** Returns the heap that this listener retains for the relay. */
+        /** Returns how many bytes of heap this object keeps alive while the relay is open. */
         default long keptBytes() {
             return 0;
         }
@@ -112,7 +115,7 @@ public final class ByteRelay implements Sweepable {
 
     private int openInputs = 2;
 
-    /** Null while the relay runs. */
+    /** Why the relay ended, or null while it is still running. */
     private @Nullable Ending ending;
 
     private final RelaySide clientSide;
@@ -332,7 +335,7 @@ public final class ByteRelay implements Sweepable {
         partner(side).resume();
     }
 
-    /** Fails the opposite side because it can no longer be written to. */
+    /** Ends the relay with an error because {@code side} could not write to the opposite channel. */
     void peerFailed(RelaySide side) {
         partner(side).fail();
     }

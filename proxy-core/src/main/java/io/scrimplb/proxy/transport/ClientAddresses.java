@@ -25,7 +25,10 @@ public record ClientAddresses(
      */
     private static final int IPV6_NETWORK_BYTES = 8;
 
-    /** The bits of a /64 prefix that a site with a /48 can choose freely (RFC 6177). */
+    /**
+     * The subnet bits of an IPv6 /64 prefix. A site that owns a /48 can choose them freely (RFC 6177), so they are
+     * masked out to treat the site as one client.
+     */
     private static final long SUBNET_BITS = 0xffff;
 
     /** The client key of channels that have no client address. */
@@ -79,8 +82,8 @@ public record ClientAddresses(
     }
 
     /**
-     * Returns the key by which memory and CPU time are shared fairly: the client's IPv4 address or IPv6 /48 prefix. The
-     * threading rules of {@link #of} apply.
+     * Returns the key that identifies a channel's client when memory and CPU time are divided among clients. The key is
+     * the IPv4 address or the IPv6 /48 prefix. The threading rules of {@link #of} apply.
      */
     public static long clientKey(@Nullable Channel channel) {
         InetSocketAddress client = channel == null ? null : of(channel).client();
@@ -90,7 +93,10 @@ public record ClientAddresses(
         return clientKey(client.getAddress());
     }
 
-    /** Returns the fair-share key of an address: the IPv4 address or the IPv6 /48 prefix. */
+    /**
+     * Returns the key that identifies a client when memory and CPU time are divided among clients. The key is the IPv4
+     * address or the IPv6 /48 prefix.
+     */
     public static long clientKey(InetAddress client) {
         long network = network(client);
         return client instanceof Inet6Address ? network & ~SUBNET_BITS : network;
@@ -110,8 +116,8 @@ public record ClientAddresses(
     }
 
     /**
-     * Returns whether the channel was {@linkplain #markShared marked as carrying many clients}, and no PROXY header has
-     * identified a single client since.
+     * Returns whether the channel is {@linkplain #markShared marked as carrying many clients}. The mark is cleared if a
+     * PROXY header names a single client.
      */
     public static boolean isShared(Channel channel) {
         return channel.hasAttr(SHARED) && channel.attr(SHARED).get();

@@ -11,9 +11,11 @@ import java.util.Map;
 
 /**
  * Limits the kernel memory that each {@linkplain ClientAddresses#clientKey client} can tie up in stalled transfers, for
- * all protocols. The limits are {@link MemoryBudget#CLIENT_SHARE_BYTES} and {@link MemoryBudget#CLIENT_CEILING_BYTES}.
- * Each event loop has one instance, which runs on that loop. A client's connections are spread over all loops, so each
- * instance publishes its per-client totals for the other loops to read.
+ * all protocols. There is a normal limit, {@link MemoryBudget#CLIENT_SHARE_BYTES}, and a hard limit, {@link
+ * MemoryBudget#CLIENT_CEILING_BYTES}.
+ *
+ * <p>Each event loop has one instance, which runs on that loop. A client's connections are spread over all loops, so
+ * each instance publishes its per-client totals for the other loops to read.
  */
 public final class ClientShares {
     /** The byte counts measured by {@link KernelBacklog}, for one connection or summed over several. */
@@ -28,20 +30,19 @@ public final class ClientShares {
         }
 
         /**
-         * Returns the bytes that count against the client's memory limit.
+         * Returns the bytes that count against the client's memory limit. Normally, only data that has been stuck for a
+         * while counts. A client that has exceeded its hard limit is treated more strictly, and all its buffered
+         * responses count.
          *
-         * <p>Normally, a transfer counts only after it has been stalled for a while. Once the client has exceeded a
-         * second, higher limit (the ceiling), every response that is waiting for the client counts.
-         *
-         * @param overCeiling whether the client has exceeded the ceiling
+         * @param overCeiling whether the client has exceeded its hard limit
          */
         long countedBytes(boolean overCeiling) {
             return overCeiling ? waitingBytes : shareBytes;
         }
 
         /**
-         * Returns the portion of {@link #countedBytes} that is known to be stalled. Only connections with such bytes
-         * may be closed to enforce the client's memory limit.
+         * Returns the number of buffered bytes that are known to be stalled. When a client uses too much memory, its
+         * connection with the highest value is closed first. A connection with a value of 0 is spared.
          */
         long blockedBytes(boolean overCeiling) {
             return overCeiling ? ceilingBytes : shareBytes;
@@ -56,7 +57,7 @@ public final class ClientShares {
      */
     private volatile Map<Long, Usage> published = Map.of();
 
-    /** The buffered bytes of the responses that each client has abandoned since the last sweep. */
+    /** For each client, how many response bytes it has left unread by disconnecting since the last sweep. */
     private final Map<Long, Long> abandoned = new HashMap<>();
 
     private final LongObjectMap<RequestPacer> pacers = new LongObjectHashMap<>();
@@ -68,8 +69,8 @@ public final class ClientShares {
 
     /**
      * Returns the pacer for a client's HTTP/1.1 requests and TCP sessions. Call this again for each request, because
-     * idle pacers are discarded. A connection is not paced if it {@linkplain ClientAddresses#mayBeShared may be shared
-     * by many clients}.
+     * idle pacers are discarded. Do not use the pacer for a connection that {@linkplain ClientAddresses#mayBeShared may
+     * carry many clients}.
      */
     public RequestPacer pacer(long client) {
         RequestPacer pacer = pacers.get(client);
@@ -80,14 +81,14 @@ public final class ClientShares {
         return pacer;
     }
 
-    /** Returns whether there is no state left for a later sweep to clean up. */
+    /** Returns whether nothing is left to expire, so that this object needs no further periodic checks. */
     boolean isAtRest() {
         return pacers.isEmpty() && loop.memory().budget().refused().isEmpty();
     }
 
     /**
-     * Counts the buffered bytes of a response that the client abandoned. If the client's total since the last sweep
-     * exceeds the per-client hard limit, its new requests are refused for a while.
+     * Records that a client has disconnected and left {@code bytes} of a response unread. If these amounts add up to
+     * more than its hard memory limit between two sweeps, the client's new requests are refused for a while.
      */
     void abandon(long client, long bytes) {
         if (abandoned.size() < PenalizedClients.MAX_CLIENTS
@@ -96,7 +97,10 @@ public final class ClientShares {
         }
     }
 
-    /** Measures the loop's connections, and closes the largest ones of each client that exceeds a limit. */
+    /**
+     * Measures the kernel memory of this loop's connections. If a client is over its limit, closes the connections on
+     * which it has the most stalled data.
+     */
     void enforce(long nowNanos) {
         MemoryBudget budget = loop.memory().budget();
         abandoned.clear();
@@ -108,8 +112,8 @@ public final class ClientShares {
             if (all.ceilingBytes() > MemoryBudget.CLIENT_CEILING_BYTES) {
                 budget.refused().add(client, nowNanos);
             }
-            // Consult the list of refused clients, which all event loops share, rather than the total above. The total
-            // may be back under the ceiling only because another loop has started closing this client's connections.
+            // Check whether any event loop has recently found this client over its hard limit. The current total could
+            // hide that, because another loop may already have closed some of the client's connections.
             boolean overCeiling = budget.refused().contains(client);
             claims.sort(Comparator.comparingLong(claim -> claim.usage().blockedBytes(overCeiling)));
             long bytes = here.countedBytes(overCeiling);

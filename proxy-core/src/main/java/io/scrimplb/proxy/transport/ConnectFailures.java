@@ -19,7 +19,7 @@ public final class ConnectFailures {
 
     private ConnectFailures() {}
 
-    /** A short reason without the address. */
+    /** Returns a short description of a connection failure, such as "connection refused". */
     public static String reason(Throwable cause) {
         String said = String.valueOf(cause.getMessage());
         if (cause instanceof ConnectTimeoutException) {
@@ -30,7 +30,7 @@ public final class ConnectFailures {
                 : cause instanceof AdminAddressException || said.contains("refused") ? "connection refused" : said;
     }
 
-    /** Whether all local ports for connections to that address are in use. */
+    /** Returns whether connecting failed because this machine has run out of source ports. */
     public static boolean noLocalPort(Throwable cause) {
         return String.valueOf(cause.getMessage()).contains("Cannot assign requested address");
     }

@@ -102,7 +102,7 @@ public final class DatagramIo {
         }
     }
 
-    /** To be called after the loop has ended. */
+    /** Releases the shared buffer. Call this after the event loop has stopped. */
     void close() {
         memory.release();
     }
@@ -111,7 +111,12 @@ public final class DatagramIo {
         private final ByteBuf buffer;
         private final boolean singly;
 
-        /** @param singly true for NIO, which reads several datagrams one by one before passing any to the handlers */
+        /**
+         * Creates an allocator that hands out the shared buffer.
+         *
+         * @param singly whether each datagram needs its own slice of the buffer. NIO requires this, because it reads
+         *     several datagrams before it passes any to the handlers
+         */
         SharedReads(ByteBuf buffer, boolean singly) {
             super(MAX_PER_TURN);
             this.singly = singly;

@@ -30,7 +30,11 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         /** Called when the link is ready to send datagrams. */
         void opened();
 
-        /** @param datagram valid until this method returns */
+        /**
+         * Called for each datagram from the endpoint.
+         *
+         * @param datagram valid only until this method returns
+         */
         void received(ByteBuf datagram);
 
         /** Called when the link could not be opened, or nothing is listening at the endpoint. */
@@ -46,7 +50,10 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         boolean send(ByteBuf datagram);
     }
 
-    /** A tunnel stream event that reports the address of the backend's socket when that socket is on this host. */
+    /**
+     * An event that tells the link from which address a tunnelled backend sends the flow's datagrams. It is fired only
+     * if the backend's socket is on this host.
+     */
     public record Source(InetSocketAddress address) {}
 
     private static final String CLOSED = "its UDP port is closed";
@@ -62,7 +69,11 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         this.events = events;
     }
 
-    /** @param links the registry in which this link is listed while it has an open socket on this host */
+    /**
+     * Attaches this link to the socket or tunnel stream that will carry its datagrams.
+     *
+     * @param links the open links by source address. This link adds itself while it has an open socket on this host
+     */
     void use(Channel carrying, Map<InetSocketAddress, DatagramLink> links) {
         channel = carrying;
         bySource = links;
@@ -153,12 +164,18 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Returns the source address that the endpoint sees, or null if it is not an open socket on this host. */
+    /**
+     * Returns the address of the socket that sends this link's datagrams to the endpoint, or null if that socket is
+     * closed or on another host.
+     */
     public @Nullable InetSocketAddress source() {
         return source;
     }
 
-    /** The file descriptor, to pass it to another process; -1 if there is none that can be passed. */
+    /**
+     * Returns the socket's file descriptor for handover to another process, or -1 if this link has no open epoll
+     * socket.
+     */
     public int descriptor() {
         return open && channel instanceof EpollDatagramChannel socket && socket.isOpen()
                 ? socket.fd().intValue()
@@ -166,8 +183,10 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * @param goesOn whether another link may continue the flow, in which case a tunnelled backend keeps its socket open
-     *     for a while
+     * Closes the link.
+     *
+     * @param goesOn whether the UDP flow may continue on a new link. If so, a backend behind a tunnel keeps the flow's
+     *     socket open for a while
      */
     public void close(boolean goesOn) {
         Channel closing = ended ? null : channel;

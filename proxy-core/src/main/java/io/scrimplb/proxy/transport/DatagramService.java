@@ -11,8 +11,8 @@ public interface DatagramService {
     List<Loop> loops();
 
     /**
-     * Sets the options and adds the handlers of a socket, on its event loop and before it is read. The handlers get
-     * {@link io.netty.channel.socket.DatagramPacket}s, and answer through the same socket.
+     * Configures a socket and adds its handlers. Called on the socket's event loop before the first read. The handlers
+     * receive {@link io.netty.channel.socket.DatagramPacket}s, and reply through the same socket.
      */
     void attach(DatagramSockets.Socket socket);
 
@@ -25,10 +25,11 @@ public interface DatagramService {
     DatagramState handOver();
 
     /**
-     * Imports the port's state before this process starts reading.
+     * Imports the port's state from the previous process, before this process starts reading. This service takes
+     * ownership of the file descriptors in the state.
      *
-     * @param before the result of the previous process's {@link #handOver}, whose descriptors this service now owns;
-     *     {@link DatagramState#NONE} if that process has died or this process is reverting a failed handover
+     * @param before the result of the previous process's {@link #handOver}. It is {@link DatagramState#NONE} if that
+     *     process has died, or if this process is resuming after a failed handover
      */
     void takeOver(DatagramState before);
 

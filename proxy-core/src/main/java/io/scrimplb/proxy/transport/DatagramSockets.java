@@ -66,9 +66,9 @@ public final class DatagramSockets implements BoundPort {
     private static final Logger log = LoggerFactory.getLogger(DatagramSockets.class);
 
     /**
-     * One socket of a port.
+     * One socket of a UDP port.
      *
-     * @param index its place in {@link DatagramSockets#at}
+     * @param index the socket's position in the list that {@link DatagramSockets#at} returns for its local address
      */
     public record Socket(DatagramSockets port, Loop loop, DatagramChannel channel, int index) {}
 
@@ -147,7 +147,7 @@ public final class DatagramSockets implements BoundPort {
         return own != null ? own : byAddress.getOrDefault(address.getAddress(), List.of());
     }
 
-    /** May be called from any thread. */
+    /** Returns the service that handles this port's datagrams. May be called from any thread. */
     public DatagramService service() {
         return service;
     }
@@ -167,8 +167,8 @@ public final class DatagramSockets implements BoundPort {
     }
 
     /**
-     * Opens any missing sockets for a local address without blocking. When called on the first loop, the first socket
-     * is opened immediately.
+     * Opens the sockets that a local address still lacks, without blocking. If the caller is on the first event loop,
+     * that loop's socket is opened before this method returns.
      */
     private List<ChannelFuture> bindAddress(InetAddress local) {
         List<ChannelFuture> binding = new ArrayList<>();
@@ -222,7 +222,11 @@ public final class DatagramSockets implements BoundPort {
                         true);
     }
 
-    /** @param local null if the socket is bound already */
+    /**
+     * Configures a socket, registers it with its event loop and binds it.
+     *
+     * @param local the address to bind, or null if the socket is already bound
+     */
     private ChannelFuture open(Socket socket, @Nullable InetSocketAddress local) {
         DatagramChannel channel = socket.channel();
         channel.config().setAutoRead(false);
@@ -263,7 +267,7 @@ public final class DatagramSockets implements BoundPort {
         }
     }
 
-    /** May be called from any thread. */
+    /** Returns the bound address. May be called from any thread. */
     @Override
     public InetSocketAddress address() {
         return address;
@@ -309,7 +313,9 @@ public final class DatagramSockets implements BoundPort {
         return service.handOver();
     }
 
-    /** To be called before {@link #accept}. See {@link DatagramService#takeOver}. */
+    /**
+     * Passes the previous process's state to {@link DatagramService#takeOver}. Must be called before {@link #accept}.
+     */
     public void takeOver(DatagramState before) {
         service.takeOver(before);
     }
@@ -348,7 +354,10 @@ public final class DatagramSockets implements BoundPort {
         }
     }
 
-    /** Handles datagrams on the wildcard socket by binding newly seen local addresses. */
+    /**
+     * Watches the wildcard socket for datagrams sent to a new local address, such as a virtual IP, and opens dedicated
+     * sockets for that address.
+     */
     private final class NewAddresses extends ChannelInboundHandlerAdapter {
         private long searchedNanos = System.nanoTime() - SEARCH_NANOS;
 

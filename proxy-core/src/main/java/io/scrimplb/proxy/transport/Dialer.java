@@ -61,9 +61,9 @@ public final class Dialer {
         GOING_AWAY,
 
         /**
-         * The bytes that follow are not a response to the current request. The endpoint sent them earlier, but they
-         * were still in transit through the tunnel when the connection was reused. The connection closes after those
-         * bytes.
+         * Signals that the next bytes are left over from before the connection was reused, and are not the response to
+         * the current request. This happens if they were still in transit through the tunnel. The connection closes
+         * after delivering them.
          */
         EARLIER_INPUT
     }
@@ -83,8 +83,8 @@ public final class Dialer {
     private final Map<InetSocketAddress, DatagramLink> flows = new ConcurrentHashMap<>();
 
     /**
-     * Caches whether UDP flows to each endpoint are refused. The next field holds the time at which the cache was last
-     * cleared.
+     * Caches, for each UDP endpoint, whether it is an admin address and must therefore be refused. The cache is cleared
+     * every ten seconds.
      */
     private final Map<InetSocketAddress, Boolean> verdicts = new ConcurrentHashMap<>();
 
@@ -117,7 +117,10 @@ public final class Dialer {
         return adminAddresses.test(endpoint);
     }
 
-    /** Returns whether the endpoint is behind a tunnel that is down, in which case its state is unknown. */
+    /**
+     * Returns whether the endpoint is behind a tunnel that is down. In that case, the proxy cannot tell whether the
+     * endpoint itself is healthy.
+     */
     public boolean lacksTunnel(InetSocketAddress endpoint) {
         Tunnels through = tunnelsTo(endpoint);
         return through != null && !through.isOpen(endpoint.getAddress());
@@ -211,8 +214,9 @@ public final class Dialer {
     }
 
     /**
-     * A cached version of {@link #refuses}, which may read the table of all UDP sockets and is too slow to call per
-     * flow. A stale result could at worst let datagrams reach an admin address, where they can do no harm.
+     * Returns whether UDP flows to an endpoint are refused because it is an admin address. The answer is cached,
+     * because {@link #refuses} may read the table of all UDP sockets, which is too slow to do per flow. A stale answer
+     * could at worst let datagrams reach an admin address, where they can do no harm.
      */
     private boolean refusesFlows(InetSocketAddress endpoint, long nowNanos) {
         if (nowNanos - verdictsNanos >= VERDICT_NANOS) {
@@ -242,8 +246,9 @@ public final class Dialer {
     }
 
     /**
-     * Detects a forwarding loop. If a datagram came from one of this dialer's own links, fails that link and returns
-     * true. May be called from any thread.
+     * Stops the proxy from forwarding datagrams to itself in an endless loop. If {@code sender} is one of the proxy's
+     * own outgoing UDP sockets and is connected to {@code port}, fails that socket's link and returns true. May be
+     * called from any thread.
      */
     public boolean breakLoop(InetSocketAddress sender, int port) {
         DatagramLink own = flows.get(sender);
@@ -255,8 +260,9 @@ public final class Dialer {
     }
 
     /**
-     * Returns whether this dialer opened the given connection. The accepting side may see the connection slightly
-     * before it is registered here. May be called from any thread.
+     * Returns whether this dialer opened the TCP connection between the two addresses. A new connection may not be
+     * recognised yet, because the other end can accept it before the dialer has recorded it. May be called from any
+     * thread.
      */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return open.containsKey(new Ends(from, to));
@@ -337,7 +343,10 @@ public final class Dialer {
         return (int) Math.max(1, Math.min(timeout.toMillis(), MAX_TIMEOUT_MILLIS));
     }
 
-    /** Logs a local cause of connection failures, at most once a minute. */
+    /**
+     * Logs a warning if connecting failed because of a problem on this machine, such as too many open files. Logs at
+     * most once a minute.
+     */
     private void logShortage(InetSocketAddress endpoint, Throwable cause) {
         String remedy = ConnectFailures.remedy(cause);
         long before = shortageLoggedNanos.get();

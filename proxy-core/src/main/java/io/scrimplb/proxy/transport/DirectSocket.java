@@ -19,7 +19,10 @@ public final class DirectSocket {
 
     private DirectSocket() {}
 
-    /** Whether nothing is queued that has to be sent first. */
+    /**
+     * Returns whether the channel is active and its write queue is empty, so that a direct write cannot overtake
+     * earlier data.
+     */
     static boolean canWrite(EpollSocketChannel channel) {
         ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
         return queue != null && queue.isEmpty() && queue.totalPendingWriteBytes() == 0 && channel.isActive();

@@ -34,10 +34,7 @@ final class EvictionOrder {
      */
     private static final int DOMINANT_PART = 4;
 
-    /**
-     * A connection that has no request and has made no progress for this long is among the first to be closed when
-     * memory is short.
-     */
+    /** A connection that has been idle for this long is among the first to be closed when memory is short. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**

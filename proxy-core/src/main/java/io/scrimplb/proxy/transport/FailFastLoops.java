@@ -44,7 +44,10 @@ public final class FailFastLoops extends MultiThreadIoEventLoopGroup {
             }
         }
 
-        /** Closes the channels. Netty leaves them open if the shutdown comes while the loop runs tasks. */
+        /**
+         * Closes the loop's channels during shutdown. Netty would leave them open if the shutdown began while the loop
+         * was running tasks.
+         */
         @Override
         protected boolean confirmShutdown() {
             if (!isShuttingDown()) {

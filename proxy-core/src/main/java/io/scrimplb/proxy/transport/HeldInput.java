@@ -3,7 +3,10 @@ package io.scrimplb.proxy.transport;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 
-/** A handler that keeps received bytes before the connection's owner sees them. The owner adds them to {@link Sweepable#heldBytes}. */
+/**
+ * A handler that buffers received bytes before they reach the connection's protocol handler. The protocol handler
+ * includes them in {@link Sweepable#heldBytes}, so that they count against the memory budget.
+ */
 public interface HeldInput extends ChannelHandler {
     /** Returns the memory used by buffered input. */
     int heldBytes();

@@ -8,12 +8,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the data stuck in kernel buffers for one client connection, including the endpoint sockets that serve only
- * that connection. Each sweep measures only sockets that may have queued data, so idle connections cost no system
- * calls.
+ * Measures how much data is stuck in kernel buffers because of one client connection. This covers the client's socket
+ * and the endpoint sockets that serve only this connection. Sockets that are unlikely to have queued data are skipped,
+ * so idle connections cost no system calls.
  *
- * <p>Data that is flowing is not counted, because it is bounded by the buffer sizes and costs the client bandwidth.
- * Times are {@link System#nanoTime()} values. Runs on the connection's event loop.
+ * <p>Data that is flowing is not counted. It is bounded by the buffer sizes, and an attacker would have to spend
+ * bandwidth to keep it flowing.
+ *
+ * <p>Times are {@link System#nanoTime()} values. Runs on the connection's event loop.
  */
 final class KernelBacklog {
     /** A socket is "stuck" if it has not transferred a quarter of its queued data in this time. */
@@ -25,43 +27,46 @@ final class KernelBacklog {
     private static final int MOVED_PART = 4;
 
     /**
-     * If a connection's sockets were empty at the last measurement, they are not measured again until the connection
-     * has transferred this many bytes.
+     * How many bytes a connection must transfer before its empty sockets are measured again. This saves system calls on
+     * connections with little traffic.
      */
     private static final int UNMEASURED_BYTES = 8 * 1024;
 
     /**
-     * Estimated bytes that pile up in an application's send buffer while the proxy is not reading its response. The
-     * proxy cannot measure that buffer, but still charges it to the client. It is about ten times the size of the
-     * proxy's own buffers, and is often on the same machine.
+     * Estimated number of bytes that pile up in an application's send buffer when a client stops reading a response.
+     * The proxy cannot measure that buffer. It still counts it against the client's memory limit, because the buffer is
+     * about ten times as large as the proxy's own and is often on the same machine.
      */
     static final int APPLICATION_BYTES = 600 * 1024;
 
     /**
-     * Estimated bytes in an application's send buffer after the proxy has enlarged its {@link ReceiveWindow}, which
-     * makes that buffer grow too. Like {@code APPLICATION_BYTES}, it is about three quarters of what {@code ss -m}
-     * typically shows on loopback.
+     * Estimated number of bytes that pile up in an application's send buffer when a fast download stalls. The proxy
+     * enlarges its {@link ReceiveWindow} for a fast download, which makes the application's buffer grow too. The value
+     * is about three quarters of what {@code ss -m} typically shows on loopback.
      *
-     * <p>This higher estimate is used only while the client's socket is empty, which shows that the client itself is
-     * holding the response back. Otherwise, a brief network outage could push a client with many downloads over its
-     * memory limit.
+     * <p>This high estimate must not penalise a client for a brief network outage. It is therefore used only while the
+     * client's socket is empty, which shows that the network is not the cause of the stall.
      */
     private static final int WIDE_APPLICATION_BYTES = 1400 * 1024;
 
-    /** If the proxy's receive queue holds less than this, the application is assumed to have nothing more to send. */
+    /**
+     * The amount of unread data at which an endpoint socket counts as full. If the socket is full, more data is
+     * probably waiting in the application's send buffer.
+     */
     static final int FULL_QUEUE_BYTES = 32 * 1024;
 
     /**
-     * Within this period, a client must read at least {@link #READING_BYTES} for each waiting response. Otherwise, it
-     * is considered to have stopped reading. The period is long enough to cover a brief mobile network outage.
+     * A client that reads almost nothing for this long is considered to have stopped reading. "Almost nothing" means
+     * less than {@link #READING_BYTES} per pending response. The period is long enough to cover a brief mobile network
+     * outage.
      */
     private static final long STOPPED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int READING_BYTES = 2 * 1024;
 
     /**
-     * A client must have read this many bytes before a pause in reading is tolerated. Below that, it is assumed never
-     * to have opened its flow-control window, and immediately counts as not reading.
+     * A client that stalls before it has read this many bytes gets no grace period. It has probably never opened its
+     * flow-control window, so it counts as not reading right away.
      */
     private static final int FIRST_BYTES = 1024;
 
@@ -71,9 +76,8 @@ final class KernelBacklog {
     private static final int READ_PER_SWEEP_BYTES = 1024;
 
     /**
-     * The grace period, in sweeps, for a client that stalls after reading steadily. During this period, its buffered
-     * responses do not count against its hard memory limit. The period is as long as {@code STOPPED_NANOS}, after which
-     * any client is considered to have stopped reading.
+     * The longest grace period, in sweeps, that a client can earn by reading steadily. If the client then stalls, for
+     * example in a brief network outage, its buffered responses are exempt from its hard memory limit for this long.
      */
     private static final long MAX_EXCUSED_SWEEPS = STOPPED_NANOS / STALLED_NANOS;
 
@@ -92,20 +96,23 @@ final class KernelBacklog {
     private long stalledBytes;
     private int waitingResponses;
 
-    /** Estimated bytes of the waiting responses that are held in the applications' sockets. */
+    /**
+     * Estimated number of response bytes that have piled up in the applications' send buffers because the client has
+     * not read them yet.
+     */
     private long applicationBytes;
 
     private boolean stopped;
 
     /**
-     * How many bytes the connection had transferred as of the last sweep, or -1 if that sweep found no data queued for
-     * the client.
+     * The connection's total of transferred bytes at the previous sweep, used to tell whether the client is still
+     * reading. It is -1 if no data was waiting for the client.
      */
     private long transferredBytes = -1;
 
     /**
-     * The remaining grace period, in sweeps, that the client has earned by reading. While it lasts, this connection's
-     * stalled responses do not count against the client's hard memory limit. See {@link #observeReading}.
+     * The number of sweeps for which this connection is still exempt from its client's hard memory limit. A client
+     * earns this grace period by continuing to read; see {@link #observeReading}.
      */
     private long excusedSweeps;
 
@@ -174,8 +181,8 @@ final class KernelBacklog {
                 stalledBytes += queues.sendBytes() + pipedBytes(client);
             }
         }
-        // Find how long the client has gone without reading another readingStep bytes. If no response was waiting, the
-        // step is 0 and the timer restarts.
+        // Measure how long the client has made no real progress, which means reading at least readingStep bytes. A
+        // client that had nothing to read always counts as making progress.
         long stillNanos = reading.still(mark, readingStep, nowNanos);
         boolean connectionStalls = stillNanos >= STALLED_NANOS;
         boolean lineIsFree = KernelSocket.isAvailable(client) && !wasQueued(client);
@@ -189,12 +196,11 @@ final class KernelBacklog {
     }
 
     /**
-     * Grants a grace period to a client that is on a slow link but still reading. During that period, its stalled
-     * responses do not count against its hard memory limit. A client qualifies if its socket has queued data and enough
-     * was delivered since the last sweep.
+     * Exempts this connection from the client's hard memory limit for a while if the client is still reading. On a slow
+     * link, responses pile up even though the client reads as fast as it can.
      *
-     * <p>The grace period normally lasts one sweep. If several responses are waiting, it builds up over successive
-     * sweeps, because a brief network outage would stall them all at once.
+     * <p>The exemption normally lasts until the next sweep. A client with several pending responses gradually earns a
+     * longer one, because a brief network outage would stall them all at once.
      */
     private void observeReading(Channel client, long mark) {
         boolean measurable = KernelSocket.isAvailable(client);
@@ -220,8 +226,9 @@ final class KernelBacklog {
     /**
      * Adds the data queued on one endpoint connection to the totals.
      *
-     * @param connectionStalls whether the client's connection is stalled; used in place of the endpoint's state if that
-     *     cannot be measured, as with a tunnel stream
+     * @param connectionStalls whether the client's connection is stalled. An endpoint connection that cannot be
+     *     measured, such as a tunnel stream, is assumed to be in the same state
+     * @param lineIsFree whether the client's socket is empty, which rules out the network as the cause of a stall
      */
     private void addEndpoint(Channel endpoint, boolean connectionStalls, boolean lineIsFree, long nowNanos) {
         KernelSocket.Queues queues = KernelSocket.queues(endpoint);
@@ -289,8 +296,8 @@ final class KernelBacklog {
     }
 
     /**
-     * Returns a low estimate of the buffered bytes of all responses that are waiting for the client, whether or not
-     * they have stalled. It is at least {@link #ceilingBytes()}.
+     * Returns a conservative estimate of how many response bytes are buffered for the client. Unlike {@link
+     * #ceilingBytes()}, this includes responses that are still moving.
      */
     long waitingBytes() {
         return Math.max(stalledBytes, applicationBytes);
@@ -301,8 +308,8 @@ final class KernelBacklog {
      * both the proxy's and the applications' sockets. Stalled uploads are excluded, because they are the application's
      * fault.
      *
-     * <p>The result is 0 while the client is reading, because a stalled response is then only waiting behind other
-     * responses.
+     * <p>The result is 0 while the client keeps reading, because its responses are then merely waiting their turn on a
+     * slow link.
      */
     long ceilingBytes() {
         return excusedSweeps > 0 ? 0 : stalledBytes;

@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class KernelPipes {
     /**
-     * Maximum number of pipes. By default, the kernel gives one user 1024 full-size pipes (fs.pipe-user-pages-soft is
-     * 16384 pages, and a pipe has 16), and this is half of that. Pipes beyond the kernel's limit get only one or two
-     * pages, which makes them useless.
+     * Maximum number of pipes, which is half of the 1024 full-size pipes that Linux allows a user by default (see
+     * fs.pipe-user-pages-soft). Beyond the kernel's limit, a new pipe gets only one or two pages instead of 16, which
+     * makes it useless.
      */
     private static final int MOST = 512;
 

@@ -63,12 +63,15 @@ final class KernelSocket {
         return channel instanceof UnixChannel;
     }
 
-    /** Applies {@link #MAX_UNSENT_BYTES}. A listening socket passes it on to its connections. */
+    /**
+     * Limits the unsent data that the kernel buffers for a socket to {@link #MAX_UNSENT_BYTES}. Accepted connections
+     * inherit the limit from their listening socket.
+     */
     static void limitUnsent(Channel channel) {
         set(channel, TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
     }
 
-    /** Applies {@link #SCARCE_UNSENT_BYTES}. */
+    /** Lowers the socket's limit on unsent data to {@link #SCARCE_UNSENT_BYTES}, to save memory. */
     static void minimiseUnsent(Channel channel) {
         set(channel, TCP_NOTSENT_LOWAT, SCARCE_UNSENT_BYTES);
     }

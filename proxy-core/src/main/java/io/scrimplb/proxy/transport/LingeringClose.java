@@ -100,16 +100,15 @@ public final class LingeringClose extends SweepableHandler {
     }
 
     /**
-     * Returns an opaque value that changes when pending bytes are sent, but not when more are queued. It changes only
-     * after a whole buffer of up to 64 KiB is sent, so a client that reads less than that within a timeout counts as
-     * stalled.
+     * Returns a marker for detecting a peer that has stopped reading. The marker changes whenever a queued buffer has
+     * been sent completely, and does not change when more data is queued behind it.
+     *
+     * <p>A buffer holds up to 64 KiB, so a peer that reads less than that within a timeout may appear stalled.
      */
     public static long pendingMark(Channel channel) {
-        // Detect progress by a change of the oldest queued buffer. The number of pending bytes would not work, because
-        // a client could change it without reading, by triggering PING replies.
-        //
-        // Buffers are reused, so the same one may occasionally be seen twice despite progress. That is harmless unless
-        // it happens at every check until the timeout.
+        // Use the identity of the oldest queued buffer as the marker. The queue size would not work, because a client
+        // could change it without reading anything, by sending PINGs that we answer. A recycled buffer can hide
+        // progress from one check, but is unlikely to do so at every check until the timeout.
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         Object oldest = waiting == null ? null : waiting.current();
         return oldest == null ? -1 : System.identityHashCode(oldest);

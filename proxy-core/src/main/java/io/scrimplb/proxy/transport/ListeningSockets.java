@@ -61,8 +61,8 @@ public final class ListeningSockets implements BoundPort {
     private static final long CLAIM_PAUSE_NANOS = 10_000_000L;
 
     /**
-     * An event loop may have an eighth more connections than another loop. Beyond that, it hands new connections over;
-     * see {@link Acceptor}.
+     * An event loop keeps the connections that it accepts until it has about an eighth more than another loop. It then
+     * passes new connections to that loop; see {@link Acceptor}.
      */
     private static final int SHARED_SLACK_DIVISOR = 8;
 
@@ -98,9 +98,9 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Binds, and accepts connections now or later.
+     * Binds the address, and optionally starts accepting connections.
      *
-     * @param accepts false to let connections wait in the kernel until {@link #accept}
+     * @param accepts false to let connections wait in the kernel until {@link #accept} is called
      */
     public static ListeningSockets bind(
             EventLoops loops, InetSocketAddress wanted, Function<Loop, ChannelHandler> connections, boolean accepts)
@@ -215,7 +215,11 @@ public final class ListeningSockets implements BoundPort {
         return open(loops, loop, channel, address, slackDivisor, connections, accepts);
     }
 
-    /** @param address null if the socket listens already */
+    /**
+     * Registers a listening socket with its event loop and binds it.
+     *
+     * @param address the address to bind, or null for an inherited socket that is already listening
+     */
     private static Socket open(
             EventLoops loops,
             Loop loop,

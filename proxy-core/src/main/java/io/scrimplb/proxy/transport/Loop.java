@@ -22,9 +22,9 @@ public final class Loop {
     public static final long SWEEP_MILLIS = 250;
 
     /**
-     * If the sockets were last polled longer ago than this, they are polled again before timeouts are checked.
-     * Otherwise, a pause of this process could time out a peer whose response has already arrived. The value is a third
-     * of the proxy's shortest timeout.
+     * A delay longer than this suggests that the process was paused, for example by garbage collection. The loop then
+     * polls its sockets again before it checks timeouts, because responses may have arrived during the pause. The value
+     * is a third of the proxy's shortest timeout.
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -121,7 +121,10 @@ public final class Loop {
         return sending;
     }
 
-    /** The send buffer for a channel. A TLS handler must have been added before the call. */
+    /**
+     * Returns the shared send buffer that suits a channel, depending on whether it uses TLS. If the channel needs a TLS
+     * handler, add that handler before calling this method.
+     */
     public SendBuffer sendingTo(Channel channel) {
         return channel.pipeline().get(SslHandler.class) == null ? sending : encrypting;
     }
@@ -182,9 +185,9 @@ public final class Loop {
     }
 
     /**
-     * Returns the same bytes in a buffer that the caller may keep, and that is not much larger than its contents. The
-     * bytes are copied if their buffer is shared or mostly empty. For example, a heavily padded TLS record can deliver
-     * a single byte in a 16 KB buffer. Takes ownership of {@code bytes}.
+     * Returns the data in a buffer that is suitable for queueing, and takes ownership of {@code bytes}. The data is
+     * copied if its buffer is shared or much too large. For example, a heavily padded TLS record can deliver a single
+     * byte in a 16 KB buffer.
      */
     public ByteBuf unshared(ByteBuf bytes) {
         if (bytes.refCnt() == 1

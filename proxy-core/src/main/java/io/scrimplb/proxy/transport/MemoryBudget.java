@@ -42,18 +42,22 @@ public final class MemoryBudget {
     public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
 
     /**
-     * Lower bound for a client's {@linkplain #maxPausedBytes paused-transfer limit}. This allows 64 downloads on one
-     * slow link.
+     * Each client's {@linkplain #maxPausedBytes paused transfers} may occupy at least this much memory, even if the
+     * budget is small. A transfer is paused when the client cannot keep up with it. The value allows 64 downloads on
+     * one slow link.
      */
     private static final long MIN_PAUSED_BYTES = 88L << 20;
 
     /**
-     * The kernel memory limit is divided by this number to get one client's allowance for paused transfers. The
-     * allowance is at least {@code MIN_PAUSED_BYTES}.
+     * One client's paused transfers may occupy a quarter of the kernel memory budget, or {@code MIN_PAUSED_BYTES} if
+     * that is more.
      */
     private static final int PAUSED_DIVISOR = 4;
 
-    /** Multiplies the memory limit for paused transfers if the peer may carry many clients, as a proxy does. */
+    /**
+     * An address that may stand for many clients, such as a local proxy, gets this many times the usual memory limit
+     * for paused transfers.
+     */
     private static final int CLIENTS_OF_SHARED_PEER = 4;
 
     /** The JVM's limit for direct memory. */
@@ -78,8 +82,8 @@ public final class MemoryBudget {
     private final PenalizedClients refused = new PenalizedClients();
 
     /**
-     * The estimated memory that the {@linkplain PausedTransfer paused transfers} of each client occupy, summed over all event loops. The key is
-     * the {@link ClientAddresses#clientKey}. Clients that have no paused transfer are not in the map.
+     * Maps each {@linkplain ClientAddresses#clientKey client} to the estimated memory of its {@linkplain PausedTransfer
+     * paused transfers} on all event loops. A client without paused transfers has no entry.
      */
     private final Map<Long, Long> pausedBytes = new ConcurrentHashMap<>();
 
@@ -125,8 +129,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Reserves heap for the ban list, replacing the previous reservation. It takes at most half of the connections'
-     * heap.
+     * Reserves heap for the ban list, replacing the previous reservation. The reservation reduces the heap available to
+     * connections, but never by more than half.
      */
     public void reserveForBans(long bytes) {
         banBytes = bytes;
@@ -149,7 +153,10 @@ public final class MemoryBudget {
         return used[area.ordinal()].get();
     }
 
-    /** Returns the utilization of the fullest area, from 0 to about 1. */
+    /**
+     * Returns the fraction of the budget in use, from 0 to about 1. Heap, buffers and kernel memory have separate
+     * limits, and the highest of the three fractions is returned.
+     */
     public double utilization() {
         return Math.max(utilization(Area.HEAP), Math.max(utilization(Area.BUFFERS), utilization(Area.KERNEL)));
     }
@@ -174,8 +181,9 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the counter of a {@linkplain ClientAddresses#clientKey client}'s requests whose responses could fill
-     * kernel buffers. Callers on all event loops increment and decrement it.
+     * Returns the counter with which {@code RequestPacer} limits the concurrent requests of a {@linkplain
+     * ClientAddresses#clientKey client}. All event loops update the same counter, so that the limit spans all of the
+     * client's connections.
      *
      * <p>Clients are hashed to a fixed number of counters, so two clients may share one.
      */
@@ -184,9 +192,11 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns whether a connection's client recently exceeded {@link #CLIENT_CEILING_BYTES}, so that its new requests
-     * and sessions must be rejected. A peer that may carry many clients is never refused, because one client could then
-     * lock out the rest. Must be called on the connection's event loop.
+     * Returns whether new requests and sessions on a connection must be rejected because its client recently exceeded
+     * the hard memory limit, {@link #CLIENT_CEILING_BYTES}.
+     *
+     * <p>An address that may stand for many clients is never refused, because one client could then lock out the rest.
+     * Must be called on the connection's event loop.
      */
     public boolean isRefused(@Nullable Channel client) {
         return !refused.isEmpty()
@@ -201,8 +211,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the limit on the memory held by a client's {@link PausedTransfer}s, which applies even if the client
-     * keeps reading. Must be called on the connection's event loop.
+     * Returns how much memory a client's {@link PausedTransfer}s may occupy in total. Unlike the limits on stalled
+     * data, this limit also applies to a slow client that keeps reading. Must be called on the connection's event loop.
      */
     long maxPausedBytes(Channel client) {
         long bytes = Math.max(MIN_PAUSED_BYTES, kernelBytes / PAUSED_DIVISOR);
@@ -236,7 +246,7 @@ public final class MemoryBudget {
         ledgers.add(ledger);
     }
 
-    /** The ledgers of all loops. Not to be changed. */
+    /** Returns the ledgers of all event loops. The caller must not modify the list. */
     List<MemoryLedger> ledgers() {
         return ledgers;
     }

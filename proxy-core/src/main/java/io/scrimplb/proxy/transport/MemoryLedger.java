@@ -33,21 +33,20 @@ import org.slf4j.LoggerFactory;
  */
 public final class MemoryLedger {
     /**
-     * The event loop's memory budget is divided by this number to get a safety margin, called a step. When the loop
-     * closes connections to free memory, it frees one step more than necessary. Otherwise, every new connection would
-     * exceed the budget again and trigger an expensive recount.
+     * When an event loop closes connections to free memory, it frees an extra sixteenth of its budget, called a step.
+     * Without this margin, the next connection would exceed the budget again and trigger another expensive recount.
      */
     private static final int STEPS = 16;
 
     /**
-     * Normally, only event loops that use more than their equal part of the budget close connections. Once total usage
-     * exceeds the limit by an eighth, the other loops close connections too.
+     * When total memory use exceeds the budget by more than an eighth, even event loops that are within their own part
+     * of the budget close connections. A smaller excess is left to the loops that caused it.
      */
     private static final int OVERDRAFT_PART = 8;
 
     /**
-     * The fraction of the memory budget above which the loop tracks each connection's progress, in order to choose
-     * which to close. Below it, tracking is off because it uses memory itself.
+     * Once this fraction of the memory budget is in use, the loop starts tracking which connections are stalled, so
+     * that it can close those first. Tracking is off until then because it uses memory itself.
      */
     private static final double OBSERVED_FROM = 0.5;
 
@@ -72,13 +71,16 @@ public final class MemoryLedger {
 
     private final PenalizedClients throttled = new PenalizedClients();
 
-    /** See {@link #afterEvent}. */
+    /** The actions that {@link #afterEvent} has postponed until it is safe to close connections. */
     private final Queue<Runnable> postponed = new ArrayDeque<>(0);
 
-    /** This loop's contribution to the shared budget, by area. */
+    /** The memory use that this loop has reported to the shared budget, in bytes, indexed by {@code Area} ordinal. */
     private final long[] booked = new long[Area.values().length];
 
-    /** Heap charges not yet added to the shared budget. Batching them avoids a contended write per request. */
+    /**
+     * Heap bytes that this loop has counted but not yet reported to the shared budget. Reporting in batches avoids a
+     * contended write per request.
+     */
     private long chargedBytes;
 
     private long maxChargedBytes;
@@ -105,8 +107,8 @@ public final class MemoryLedger {
     }
 
     /**
-     * Charges a new socket and enforces the budget after each of its reads. May be called from any thread before the
-     * channel is registered.
+     * Counts a new socket against the memory budget, and installs a handler that enforces the budget after each read.
+     * May be called from any thread before the channel is registered.
      */
     public void watch(Channel socket) {
         socket.pipeline().addFirst(enforcer);
@@ -133,16 +135,16 @@ public final class MemoryLedger {
     }
 
     /**
-     * Returns how many times this loop has recounted the memory of its connections. Each recount replaces all amounts
-     * charged before it.
+     * Returns how many times this loop has recounted the memory of its connections. When the number changes, a caller
+     * knows that its earlier estimates have been replaced by measurements.
      */
     public int audits() {
         return audits;
     }
 
     /**
-     * Evicts connections, possibly including the caller's, if the budget is exhausted. Must not be called while an
-     * exchange is being processed.
+     * Closes connections if the memory budget is exhausted. The caller's own connection may be among them, so this must
+     * not be called in the middle of processing a request.
      */
     public void enforce() {
         if (auditing) {
@@ -201,7 +203,7 @@ public final class MemoryLedger {
         }
     }
 
-    /** Returns whether there is no state left for a later audit to clean up. */
+    /** Returns whether the periodic memory checks can stop, because no temporary restriction remains to be lifted. */
     boolean isAtRest() {
         return !scarce && throttled.isEmpty() && shares.isAtRest();
     }
@@ -389,8 +391,8 @@ public final class MemoryLedger {
     }
 
     /**
-     * The first handler in every socket's pipeline. It lets an event pass through all other handlers and then enforces
-     * the memory budget. At that point, any connection can be closed safely.
+     * Enforces the memory budget after socket events. It is the first handler in every socket's pipeline, and acts only
+     * after the other handlers have processed the event. At that point, any connection can be closed safely.
      */
     @ChannelHandler.Sharable
     private final class Enforcer extends ChannelInboundHandlerAdapter {
@@ -423,8 +425,8 @@ public final class MemoryLedger {
         }
 
         /**
-         * Passes the event on, and then runs the actions queued by {@code afterEvent}. The other handlers go first
-         * because they flush on this event, which may pause a transfer and queue another action.
+         * Runs the postponed memory checks after the other handlers have processed this event. The order matters
+         * because those handlers flush their output, which may pause a transfer and add another check.
          */
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {

@@ -11,8 +11,8 @@ public final class MinimumRate {
     private static final double NANOS_PER_SECOND = 1e9;
 
     /**
-     * Maximum interval between calls that is charged to the client. A longer interval means that the proxy itself was
-     * paused.
+     * At most this much time is counted against the client between two checks. A longer gap means that the proxy itself
+     * was paused, which is not the client's fault.
      */
     private static final long LONGEST_STEP_NANOS = 4 * TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 

@@ -47,13 +47,19 @@ final class PatchedEpoll implements IoHandler {
 
     private final IoHandler epoll;
 
-    /** New channels that have to be in the epoll set at the next wait, as a linked list. */
+    /**
+     * The head of a linked list of new channels. They are added to the epoll set just before the loop next waits for
+     * events.
+     */
     private @Nullable Registration waiting;
 
-    /** Incremented before and after each wait for events. */
+    /**
+     * A counter that is incremented before and after each batch of epoll events. It identifies channels that were
+     * created during the current batch, which must not receive its events.
+     */
     private long phase;
 
-    /** Channels that were registered in this turn. */
+    /** The number of channels registered in this event loop iteration. */
     private int newChannels;
 
     private PatchedEpoll(IoHandler epoll) {

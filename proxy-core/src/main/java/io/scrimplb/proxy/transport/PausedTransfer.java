@@ -26,12 +26,15 @@ public final class PausedTransfer {
      */
     private static final int FULL_BYTES = 1408 * 1024;
 
-    /** The estimate for a fast transfer whose buffers have grown; see {@link ReceiveWindow}. */
+    /**
+     * The estimated memory use of a paused transfer whose socket buffers were enlarged while it was running fast; see
+     * {@link ReceiveWindow}.
+     */
     private static final int WIDE_BYTES = 2 * FULL_BYTES;
 
     /**
-     * Initial delay before rechecking a transfer whose data has not piled up. The delay doubles up to the sweep
-     * interval.
+     * How long to wait before checking again whether data is piling up behind a paused transfer. The delay doubles
+     * after each check, up to the sweep interval.
      */
     private static final long FIRST_CHECK_MILLIS = 10;
 
@@ -41,8 +44,8 @@ public final class PausedTransfer {
     private @Nullable Sweepable holder;
 
     /**
-     * The scheduled recheck of a paused transfer that does not yet count against its client's memory limit; otherwise
-     * null.
+     * The next scheduled check of whether data is piling up, or null if there is none. While a check is pending, the
+     * transfer does not count against the client's memory limit.
      */
     private @Nullable Future<?> nextCheck;
 

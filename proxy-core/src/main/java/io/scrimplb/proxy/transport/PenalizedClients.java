@@ -33,10 +33,7 @@ final class PenalizedClients {
         return sinceNanos.isEmpty();
     }
 
-    /**
-     * Removes the clients that were last added more than five seconds ago. The owner must call this regularly until the
-     * list is empty.
-     */
+    /** Removes the clients whose five-second penalty has ended. Must be called regularly until the list is empty. */
     void expire(long nowNanos) {
         if (!isEmpty()) {
             sinceNanos.values().removeIf(since -> nowNanos - since > PENALTY_NANOS);

@@ -85,7 +85,7 @@ public final class Prober {
             return this == TIMED_OUT || this == UNREACHABLE;
         }
 
-        /** Returns a phrase that describes the result, worded to follow the address. */
+        /** Returns a phrase, such as "refuses connections", that can follow the address in a message. */
         public String text() {
             return text;
         }

@@ -106,7 +106,10 @@ public record ProxyHeader(
         return text.toString();
     }
 
-    /** If only one address is IPv4, it is written as an IPv4-mapped IPv6 address (RFC 4291, 2.5.5.2). */
+    /**
+     * Returns the bytes of an address for the header. Both addresses in a header must have the same family, so unless
+     * {@code four} is true, an IPv4 address is mapped to IPv6 (RFC 4291, 2.5.5.2).
+     */
     private static byte[] bytes(InetAddress address, boolean four) {
         byte[] bytes = address.getAddress();
         if (four || bytes.length == 16) {

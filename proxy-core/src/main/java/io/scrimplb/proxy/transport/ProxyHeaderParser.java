@@ -48,7 +48,7 @@ public final class ProxyHeaderParser {
     private byte[] kept = NOTHING;
     private int count;
 
-    /** Number of bytes of a version 2 header to keep; 0 until it is known. */
+    /** The length of the part of a version 2 header that is parsed rather than skipped, or 0 if it is not known yet. */
     private int wanted;
 
     private int skipped;
@@ -74,7 +74,7 @@ public final class ProxyHeaderParser {
         return Verdict.MORE;
     }
 
-    /** The header, after {@link Verdict#HEADER}. */
+    /** Returns the parsed header. Call this only after {@code read} has returned {@link Verdict#HEADER}. */
     public ProxyHeader header() {
         ProxyHeader whole = header;
         if (whole == null) {
@@ -93,7 +93,10 @@ public final class ProxyHeaderParser {
         return count > 0 && count >= prefix.length;
     }
 
-    /** The bytes that were read before it was clear that there is no header. They belong to the client. */
+    /**
+     * Returns the bytes that the parser consumed before it found that there is no PROXY header. The caller must treat
+     * them as the start of the client's data.
+     */
     public byte[] taken() {
         return Arrays.copyOf(prefix, count);
     }

@@ -16,7 +16,10 @@ final class ProxyHeaderV1Parser {
     private static final Pattern IPV4 = Pattern.compile(OCTET + "(?:\\." + OCTET + "){3}");
     private static final String GROUP = "[0-9a-fA-F]{0,4}";
 
-    /** The last two groups may be written as an IPv4 address, as {@code inet_ntop} does. The JDK checks the number of groups. */
+    /**
+     * Matches an IPv6 address, including forms such as {@code ::ffff:192.0.2.1}. The exact number of groups is checked
+     * later, when the JDK parses the address.
+     */
     private static final Pattern IPV6 = Pattern.compile("(?:" + GROUP + ":){2,8}(?:" + GROUP + "|" + IPV4 + ")");
 
     private static final Pattern PORT = Pattern.compile("0|[1-9][0-9]{0,4}");

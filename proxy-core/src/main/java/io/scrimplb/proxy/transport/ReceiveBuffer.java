@@ -18,7 +18,10 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     /** Minimum buffer size, which is roughly one TLS record. */
     private static final int LEAST_BYTES = 16 * 1024;
 
-    /** Direct memory must be enough for this many slow readers to hold one full read each. */
+    /**
+     * The number of slow clients to allow for when choosing the read size. Each of them may tie up one read's worth of
+     * direct memory.
+     */
     private static final int SLOW_READERS = 1024;
 
     /**
@@ -39,7 +42,11 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
         this.memory = memory;
     }
 
-    /** @param memory the process's direct memory limit in bytes */
+    /**
+     * Returns the read size that suits the available memory.
+     *
+     * @param memory the process's direct memory limit in bytes
+     */
     static int size(long memory) {
         return (int) Math.max(LEAST_BYTES, Math.min(MOST_BYTES, memory / SLOW_READERS));
     }
@@ -55,7 +62,7 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
         small = on;
     }
 
-    /** To be called after the loop has ended. */
+    /** Releases the shared buffer. Call this after the event loop has stopped. */
     void close() {
         ByteBuf last = buffer;
         buffer = null;

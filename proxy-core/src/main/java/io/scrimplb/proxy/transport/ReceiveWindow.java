@@ -25,15 +25,15 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     private static final int NARROW_BYTES = 32 * 1024;
 
     /**
-     * The receive buffer for a nearby endpoint is enlarged once the client has promptly read this many bytes. The
-     * threshold is high because a small buffer does little harm when the round trip is short. It only costs extra
-     * system calls.
+     * How many bytes a client must read without stalling before the proxy enlarges its receive buffer for a nearby
+     * endpoint. The threshold is high because, with a short round trip, a small buffer only costs extra system calls.
      */
     private static final int NEAR_PROOF_BYTES = 512 * 1024;
 
     /**
-     * The receive buffer for a distant endpoint is enlarged once the client has promptly read this many bytes. The
-     * threshold is low because a small buffer slows such a transfer: only one buffer of data can arrive per round trip.
+     * How many bytes a client must read without stalling before the proxy enlarges its receive buffer for a distant
+     * endpoint. The threshold is low because a small buffer slows such a transfer: only one buffer of data can arrive
+     * per round trip.
      */
     private static final int DISTANT_PROOF_BYTES = 48 * 1024;
 
@@ -50,7 +50,10 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
 
     private final Loop loop;
 
-    /** Whether the endpoint is distant. Null until a transfer is long enough to justify asking the kernel. */
+    /**
+     * Whether the round trip to the endpoint takes at least a millisecond. Null until first needed, because finding out
+     * costs a system call.
+     */
     private @Nullable Boolean distant;
 
     private long expectedBytes = Long.MAX_VALUE;
@@ -76,7 +79,7 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Returns null if the channel's receive buffer has a fixed size. */
+    /** Returns the handler that sizes the channel's receive buffer, or null if the buffer has a fixed size. */
     public static @Nullable ReceiveWindow of(Channel channel) {
         return channel.pipeline().get(ReceiveWindow.class);
     }

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * buffer where possible.
  */
 final class RelayBufferAllocator implements RecvByteBufAllocator {
-    /** Buffer size for the read that follows splicing, which normally only detects the end of the input. */
+    /**
+     * The buffer size for the ordinary read that follows each splice. It is small because that read normally finds no
+     * data, and serves only to detect the end of the input.
+     */
     private static final int REST_BYTES = 512;
 
     private final EpollSocketChannel source;
@@ -31,8 +34,8 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
     }
 
     /**
-     * Creates an allocator and installs it in the source channel. A channel that has already read ignores it; see
-     * {@link #used}.
+     * Creates an allocator and installs it in the source channel. Netty ignores a new allocator after a channel's first
+     * read, so check {@link #used} before relying on it.
      */
     static RelayBufferAllocator of(EpollSocketChannel source, EpollSocketChannel target, Loop loop) {
         RelayBufferAllocator reads = new RelayBufferAllocator(source, target, loop);
@@ -45,7 +48,7 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
         return used;
     }
 
-    /** Sets the spliced direction that runs before each read, or null for none. */
+    /** Makes each read start by splicing the available data through {@code direction}. Null turns splicing off. */
     void splice(@Nullable SplicedDirection direction) {
         spliced = direction;
     }

@@ -19,7 +19,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     /** Reads of at least this size count as bulk data. Smaller ones are cheaper to copy. */
     private static final int BULK_READ_BYTES = 16 * 1024;
 
-    /** Amount of consecutive bulk data after which a direction is spliced: at least two full reads. */
+    /** The relay switches from copying to splice(2) once this many bytes have arrived in consecutive large reads. */
     private static final int SPLICE_AFTER_BYTES = 2 * ReceiveBuffer.BYTES;
 
     private final ByteRelay relay;
@@ -30,10 +30,13 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     private boolean inputOpen = true;
     private boolean unflushed;
 
-    /** The other channel, if bytes may bypass Netty's pipelines; else null. */
+    /**
+     * The opposite channel, for writing directly to its socket. Null if writes must go through Netty's pipeline, as
+     * with TLS.
+     */
     private @Nullable EpollSocketChannel direct;
 
-    /** Null if {@link #direct} is null. */
+    /** The allocator that lets this side splice data before each read. Null unless direct socket writes are enabled. */
     private @Nullable RelayBufferAllocator reads;
 
     private @Nullable SplicedDirection spliced;

@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
  * Delays the requests of a client that is not reading its responses, or that starts very many requests at once. Each
  * unread response occupies up to a megabyte of socket buffers, and one packet can request a hundred responses.
  *
- * <p>New requests wait while {@link #SHARE} requests count against the client, across all its connections. A request
- * counts briefly after it starts, and again if its response turns out to be large. Long polls therefore soon stop
- * counting. A second limit, {@link #BURST}, caps how many requests start in quick succession.
+ * <p>Each client has {@link #SHARE} <em>slots</em> across all its connections, and new requests wait while all slots
+ * are taken. A request holds a slot briefly after it starts, and again if its response turns out to be large. A long
+ * poll therefore soon frees its slot. A second limit, {@link #BURST}, caps how many requests start in quick succession.
  *
- * <p>An HTTP/2 or HTTP/3 connection has {@linkplain #of its own pacer}. There, a request also counts while the client
- * is not reading its response.
+ * <p>An HTTP/2 or HTTP/3 connection has {@linkplain #of its own pacer}. On such a connection, a request also holds a
+ * slot while the client is not reading its response.
  *
  * <p>A client's HTTP/1.1 connections and TCP sessions on one event loop use a {@linkplain ClientShares#pacer shared
- * pacer}. There, unread responses do not keep counting, so that slow downloads do not hold up a new connection.
+ * pacer}. Their unread responses do not keep their slots, so that slow downloads do not hold up a new connection.
  *
  * <p>A client that reads many responses promptly, such as a load test, earns extra requests that are exempt from both
  * limits.
@@ -34,89 +34,94 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RequestPacer {
     /**
-     * The number of requests that may count against a client before its further requests have to wait. A request counts
-     * while it is new, or while its response is large or blocked.
+     * The number of request slots per client. A request holds a slot while its response threatens to fill socket
+     * buffers, for example because the response is large. When all slots are taken, the client's new requests are
+     * queued.
      *
-     * <p>Several users may share an address. So that they cannot lock each other out, a connection that can accept data
-     * may start one request even at the limit.
+     * <p>Several users may share an address and must not lock each other out. A pacer that holds no slot may therefore
+     * exceed the limit by one request, provided that the client can receive the response.
      */
     private static final int SHARE = 12;
 
     /**
-     * The per-client request limit for a request that is not part of a burst. It is higher than {@code SHARE}, so that
-     * clicking a link need not wait for all the images on the page.
+     * The number of request slots per client, including a few that are reserved for requests that arrive alone rather
+     * than in a burst. Thanks to this reserve, a click on a link need not wait for all the images on the page.
      */
     private static final int SHARE_WITH_RESERVE = 16;
 
     /**
-     * A raised per-client request limit that keeps a queued request from waiting forever behind stalled responses. It
-     * applies when all responses have stalled but the client could accept data for the queued request.
+     * The number of request slots that a client gets when all its responses have stalled. The extra slots keep queued
+     * requests from waiting forever. A request may use one only if the client is ready to receive its response.
      *
-     * <p>The queue cannot get stuck at this limit either. This many stalled responses exceed the client's kernel memory
-     * limit, so their connection is closed.
+     * <p>If the additional responses stall too, the client exceeds its kernel memory limit and the connection is
+     * closed.
      */
     private static final int SHARE_AT_STANDSTILL = 24;
 
     /**
-     * How long a request counts against its client's request limit after it starts, or after its blocked response
-     * resumes.
+     * How long a newly started request holds one of its client's limited request slots. This spaces out a burst of
+     * requests, so that the proxy can notice large responses before it starts more. The same time applies when a
+     * blocked response resumes.
      */
     private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * After this long without progress, a client's request limit rises to at least {@link #SHARE_WITH_RESERVE}. This
-     * unblocks a client that waits for more response headers before it reads any body.
+     * If no request has started or resumed for this long, the pacer lets a few more queued requests start. This avoids
+     * a deadlock with a client that waits for more response headers before it reads any body.
      *
-     * <p>It is also how long a new request counts against the limit if the client cannot accept data.
+     * <p>This time has a second use. If a client is not ready to receive a response, its new request holds a request
+     * slot for this long.
      */
     private static final long STANDSTILL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * A response that delivers a body part of at least this size is treated as a large download. It counts against its
-     * client's request limit, because it would fill kernel buffers if the client stopped reading.
+     * A response is treated as a large download if this many bytes of its body arrive at once. The pacer limits how
+     * many large downloads a client starts together, because they would fill kernel buffers if the client stopped
+     * reading.
      */
     private static final int BULK_BYTES = 8 * 1024;
 
     /**
-     * How long a request counts against its client's request limit after a large body part has arrived from the
-     * endpoint.
+     * How long a download is assumed to remain active after a large piece of its body has arrived. During this time it
+     * holds one of the client's limited request slots, so that the client cannot start many large downloads at once.
      */
     private static final long BULK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * A large response counts against the client's request limit only until the request reaches this age. A client that
-     * has kept up for so long is probably reading a stream, such as a camera feed.
+     * The age after which a request is no longer treated as a large download, however much data arrives. A client that
+     * has kept up for so long is probably watching a stream, such as a camera feed, which should not delay its other
+     * requests.
      */
     private static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Maximum number of unfinished requests started within {@link #BURST_NANOS}. The value is low enough that a client
-     * stays below its hard memory limit even if all those responses stall.
+     * Maximum number of requests that may start within {@link #BURST_NANOS}, not counting those that have already
+     * finished. The value is low enough that a client stays below its hard memory limit even if it reads none of the
+     * responses.
      */
     private static final int BURST = 30;
 
     /**
-     * The time window in which at most {@code BURST} unfinished requests may start. Most applications begin to respond
-     * within this time.
+     * The time window for the {@code BURST} limit on new requests. Most applications begin to respond within this time,
+     * which shows the pacer whether the responses are large.
      */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * Number of responses that an HTTP/2 or HTTP/3 client must read promptly to raise its request limit by one. The
-     * number is high, so that the small files of one page raise the limit only slightly.
+     * An HTTP/2 or HTTP/3 client is allowed one more concurrent request each time it has read this many responses
+     * without stalling. The number is high, so that the small files of a single page earn only a few extra requests.
      */
     private static final int RESPONSES_PER_REQUEST = 16;
 
     /**
-     * Number of extra requests that an HTTP/1.1 or TCP client earns by reading one response promptly. Extra requests
-     * are exempt from the client's request limit. A load test can therefore double its concurrency with each round of
-     * responses.
+     * Each time an HTTP/1.1 or TCP client reads a response without stalling, this many of its next requests may start
+     * without delay. A load test can therefore double its concurrency with each round of responses.
      */
     private static final int STARTS_PER_RESPONSE = 2;
 
     /**
-     * A client that reads responses promptly earns the right to start extra requests outside its request limit. It can
-     * save up at most this many.
+     * Maximum number of credits that a client can save up. A client earns credits by reading responses promptly, and
+     * each credit lets one request start without delay.
      */
     private static final int MAX_EARNED_STARTS = 16;
 
@@ -132,13 +137,19 @@ public final class RequestPacer {
     private final List<Ticket> counted = new ArrayList<>();
     private final ArrayDeque<Ticket> queue = new ArrayDeque<>(0);
 
-    /** The requests that count for {@link #BURST}, the oldest first. */
+    /**
+     * The unfinished requests that started recently, oldest first. New requests wait once there are {@link #BURST} of
+     * them.
+     */
     private final ArrayDeque<Ticket> recent = new ArrayDeque<>(0);
 
-    /** Number of responses completed since a response was last blocked. It decays while no requests start. */
+    /**
+     * How many responses in a row the client has read without stalling. A higher count allows more concurrent requests.
+     * The count decays while the client is idle.
+     */
     private long promptResponses;
 
-    /** See {@link #STARTS_PER_RESPONSE}. */
+    /** How many requests may still start without delay, as a reward for reading earlier responses promptly. */
     private int earnedStarts;
 
     private long movedNanos;
@@ -161,16 +172,16 @@ public final class RequestPacer {
     }
 
     /**
-     * Returns whether this pacer can be discarded, because no request is queued, counts against the client's limit or
-     * has just started. A request that has just started still needs the pacer if its response turns out to be large.
+     * Returns whether this pacer is unused and can be discarded. A pacer is kept for a second after it starts a
+     * request, because it is needed again if the response turns out to be large.
      */
     boolean isIdle(long nowNanos) {
         return queue.isEmpty() && counted.isEmpty() && nowNanos - movedNanos >= YOUNG_NANOS;
     }
 
     /**
-     * Starts queued requests if possible, including when the client's other connections have freed capacity. Must be
-     * called on every sweep.
+     * Starts as many queued requests as the limits allow. Must be called on every sweep, because this pacer is not
+     * notified when requests finish on the client's other connections.
      */
     public void sweep(long nowNanos) {
         if (recent.isEmpty()) {
@@ -264,9 +275,9 @@ public final class RequestPacer {
     }
 
     /**
-     * Schedules another attempt to start queued requests. A new request stops counting against the client's limit after
-     * a short time, which makes room for the next. No I/O event signals this, so without a timer the queue could wait
-     * until the next sweep.
+     * Schedules another attempt to start queued requests. A newly started request frees its slot after a few
+     * milliseconds, but no I/O event signals this. Without a timer, the next request could stay queued until the next
+     * sweep.
      */
     private void setTimer() {
         if (!timerSet && hasNewRequest()) {
@@ -298,8 +309,8 @@ public final class RequestPacer {
         private boolean earned;
 
         /**
-         * Whether the response is waiting for the client to read. If so, the request keeps counting against the
-         * client's request limit even after {@link #untilNanos}.
+         * Whether the response is blocked because the client is not reading it. While this is true, the request keeps
+         * its slot regardless of {@link #untilNanos}.
          */
         private boolean waits;
 
@@ -308,9 +319,11 @@ public final class RequestPacer {
         private long untilNanos;
 
         /**
-         * @param takesData tells whether the client could take a response now
-         * @param start starts a request that was {@linkplain #enqueue queued}. It is called while other requests are being processed, so it
-         *     must only schedule a task
+         * Creates a ticket.
+         *
+         * @param takesData returns whether the client is ready to receive a response
+         * @param start starts the request when it leaves the {@linkplain #enqueue queue}. It is called while other
+         *     requests are being processed, so it must only schedule a task
          */
         public Ticket(BooleanSupplier takesData, Runnable start) {
             this.takesData = takesData;
@@ -354,13 +367,13 @@ public final class RequestPacer {
             }
         }
 
-        /** Records a response body part received from the endpoint. */
+        /** Records the size of a piece of the response body, from which the pacer recognises large downloads. */
         public void received(int bytes) {
             if (pacer != null && bytes >= BULK_BYTES && pacer.loop.now() - startNanos < YOUNG_NANOS) {
                 untilNanos = pacer.loop.now() + BULK_NANOS;
                 if (!counts && !earned) {
-                    // Count the request against the client's limit again, now that its response has turned out to be
-                    // large. It had stopped counting while the endpoint was silent.
+                    // The request gave up its slot while it waited for the endpoint. Take a slot again, because the
+                    // response has turned out to be large.
                     pacer.count(this);
                 }
             }
@@ -374,7 +387,11 @@ public final class RequestPacer {
             }
         }
 
-        /** @param answered whether the response is complete */
+        /**
+         * Removes this request from the pacer, which may let queued requests start.
+         *
+         * @param answered whether the response is complete
+         */
         public void end(boolean answered) {
             RequestPacer pacing = pacer;
             if (pacing == null) {

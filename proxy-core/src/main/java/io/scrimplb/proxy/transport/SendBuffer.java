@@ -106,12 +106,15 @@ public final class SendBuffer {
         }
     }
 
-    /** Whether the socket has accepted everything, or is closed. */
+    /**
+     * Returns whether the channel has no queued output, either because the kernel has accepted it all or because the
+     * channel is closed.
+     */
     public static boolean isSent(Channel channel) {
         return pendingBytes(channel) <= 0;
     }
 
-    /** To be called after the loop has ended. */
+    /** Releases the shared buffer. Call this after the event loop has stopped. */
     void close() {
         buffer.release();
         buffer = Unpooled.EMPTY_BUFFER;

@@ -16,7 +16,10 @@ import java.io.IOException;
  */
 public record SplicedBody(int sent, ByteBuf rest) {
 
-    /** Minimum remaining size for splicing. Smaller amounts are cheaper to copy than to open and close a pipe for. */
+    /**
+     * A body is spliced only if at least this many bytes remain. For less data, opening and closing a pipe costs more
+     * than copying.
+     */
     private static final int LEAST_BYTES = 128 * 1024;
 
     /** Bytes that one call may move before other channels of the loop get their turn. */
@@ -29,8 +32,8 @@ public record SplicedBody(int sent, ByteBuf rest) {
     private static final int PIECE_BYTES = EventLoops.WATER_MARK.high();
 
     /**
-     * A larger splice size that saves most system calls. It is used once the client has accepted a full piece, unless
-     * memory is scarce.
+     * The number of bytes spliced at a time once the client has shown that it keeps up. Larger pieces save system
+     * calls, but are not used while memory is scarce.
      */
     private static final int LARGE_PIECE_BYTES = 128 * 1024;
 

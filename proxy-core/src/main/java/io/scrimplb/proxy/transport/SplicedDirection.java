@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * mishandles the end of input, by looping on it or reporting it too early.
  */
 final class SplicedDirection {
-    /** Thrown to end a read that has read nothing. Not an error; has no stack trace. */
+    /**
+     * Thrown to make Netty skip the socket read that it is about to perform. It does not indicate an error, and has no
+     * stack trace.
+     */
     static final RuntimeException NOTHING_READ = new NothingRead();
 
     /** Bytes that one call may move before other channels of the loop get their turn. */
@@ -31,7 +34,10 @@ final class SplicedDirection {
     /** The relay switches from splicing back to copying after this many small transfers in a row. */
     private static final int SMALL_TURNS = 8;
 
-    /** Number of sweeps without data after which splicing ends: 2 s. A silent session needs no pipe. */
+    /**
+     * The number of sweeps in two seconds. A connection that is silent for that long releases its pipe and goes back to
+     * copying.
+     */
     private static final int QUIET_SWEEPS = (int) (2_000 / Loop.SWEEP_MILLIS);
 
     private final EpollSocketChannel source;
@@ -52,7 +58,7 @@ final class SplicedDirection {
         this.owner = owner;
     }
 
-    /** Returns null if no pipe is available. */
+    /** Sets up splicing from {@code source} to {@code target}, or returns null if no pipe is available. */
     static @Nullable SplicedDirection open(
             KernelPipes pipes, EpollSocketChannel source, EpollSocketChannel target, RelaySide owner) {
         KernelPipes.Pipe pipe = pipes.make();
@@ -128,7 +134,7 @@ final class SplicedDirection {
         });
     }
 
-    /** To be called in each sweep. */
+    /** Stops splicing if no data has arrived for a while. Must be called on every sweep. */
     void sweep() {
         if (!waiting && ++quietSweeps > QUIET_SWEEPS) {
             owner.stopSplicing();

@@ -21,8 +21,9 @@ public interface Sweepable {
     void sweep(long nowNanos);
 
     /**
-     * Called when the proxy is stopping or any listener has closed. An affected object must close once nothing is in
-     * flight. A connection that is waiting for its first request must check again in {@link #sweep}.
+     * Called when the proxy is stopping or any listener has closed. If that affects this object, it must close once its
+     * requests have finished. A connection that stays open to wait for its first request must repeat the check in
+     * {@link #sweep}.
      */
     void drain();
 
@@ -65,7 +66,7 @@ public interface Sweepable {
         return 0;
     }
 
-    /** Calls {@code action} for each endpoint connection that this client connection is currently using exclusively. */
+    /** Calls {@code action} for each endpoint connection that currently serves only this client connection. */
     default void forEachEndpoint(Consumer<Channel> action) {}
 
     /**
@@ -78,14 +79,17 @@ public interface Sweepable {
     }
 
     /**
-     * Returns a value that increases by the number of bytes forwarded. It may decrease when more data is queued, which
-     * does not count as progress.
+     * Returns a counter for detecting stalled connections. It grows by the number of bytes forwarded. It may also fall
+     * when more data is queued, so only an increase means progress.
      */
     default long progressMark() {
         return 0;
     }
 
-    /** Returns whether an eviction would abort a request or session. An incomplete head does not count as a request. */
+    /**
+     * Returns whether a request or session is in progress, which closing the connection would abort. A request counts
+     * only once its head has arrived completely.
+     */
     default boolean isBusy() {
         return false;
     }

@@ -49,8 +49,8 @@ public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) 
                 channel.config().setOption(probes, maxProbes);
                 channel.config().setOption(interval, intervalSeconds);
                 channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
-                // Set the idle option last. In this order, Linux also counts the time for which the socket has already
-                // been idle.
+                // Set the idle time after enabling keepalive. Linux then measures it from the socket's last activity
+                // instead of from now.
                 channel.config().setOption(idle, idleSeconds);
             }
         } catch (ChannelException e) {

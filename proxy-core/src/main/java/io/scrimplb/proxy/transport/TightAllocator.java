@@ -14,8 +14,8 @@ import io.netty.util.internal.PlatformDependent;
  */
 public final class TightAllocator extends AbstractByteBufAllocator {
     /**
-     * The shared allocator. It stops using Netty's pools once a quarter of the direct memory is in use. The goal is to
-     * keep five eighths of the direct memory available for data that is waiting to be sent to clients and endpoints.
+     * The shared allocator. It stops using Netty's pools once a quarter of the direct memory is in use. The pools
+     * retain freed memory, and would otherwise leave too little for data that is waiting to be sent.
      */
     public static final ByteBufAllocator INSTANCE = new TightAllocator(MemoryBudget.DIRECT_BYTES / 4);
 

@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Queues the datagrams of a flow until the link to its endpoint is open. Not thread-safe. */
 final class Backlog {
-    /** Enough for a few seconds of a voice call. */
+    /** Maximum number of queued datagrams per flow. This is enough for a few seconds of a voice call. */
     static final int MAX_DATAGRAMS = 256;
 
     /**
-     * The first datagram in a flow's queue is always accepted if it is at most this large, even if a flood has used up
-     * the port's queue memory. {@link Footprint#FLOW} already includes this space.
+     * The space in bytes that each flow has reserved for its first queued datagram, as part of {@link Footprint#FLOW}.
+     * A new client can thus queue a datagram even if a flood has used up the port's shared queue memory.
      */
     static final int FREE_BYTES = 1_500;
 

@@ -52,7 +52,10 @@ final class Flow {
     private long bytesOut;
     private int retries;
 
-    /** Whether the client has sent more than its first request. */
+    /**
+     * Whether the flow is an ongoing conversation, as opposed to a single query. Set when the client sends again after
+     * a reply, or is still sending after a second.
+     */
     private boolean lasting;
 
     /**
@@ -125,7 +128,7 @@ final class Flow {
     }
 
     /**
-     * Switches to the upstream in the current snapshot. Returns false if the flow has failed, for example because its
+     * Applies any configuration change to this flow. Returns false if the flow has failed, for example because its
      * client is no longer allowed to use the port.
      */
     boolean followRoutes() {

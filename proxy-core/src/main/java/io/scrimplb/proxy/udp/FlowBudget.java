@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Thread-safe.
  */
 public final class FlowBudget {
-    /** Each flow takes a local UDP port. Linux has 28,232 by default, and other programs need some. */
+    /**
+     * Maximum number of flows across all ports. Each flow needs an ephemeral UDP port. Linux has 28,232 of them by
+     * default, and some must remain for other programs.
+     */
     static final int MAX_FLOWS = 16_384;
 
     /** Flows may use {@code 1/PART} of the heap budget and of the file descriptors. */
@@ -34,11 +37,12 @@ public final class FlowBudget {
     }
 
     /**
-     * Returns the maximum number of flows for a port. A port may take four fifths of the capacity that the other ports
-     * leave free.
+     * Returns the maximum number of flows that one UDP port may currently have. All ports share one capacity. A port
+     * may use only four fifths of what the other ports are not using, so that a flood on one port leaves room for the
+     * rest.
      *
-     * <p>Flows never use the last quarter of the heap budget. When memory runs low, flows are therefore evicted before
-     * any connection is closed.
+     * <p>The capacity shrinks as connections use more memory, to keep a quarter of the heap budget free. When memory
+     * runs low, flows are therefore evicted before any connection is closed.
      *
      * @param own the port's current number of flows
      */

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class FlowRoute implements DatagramLink.Events {
     /**
-     * The time within which an endpoint is expected to answer or refuse the first datagram. During this time the flow
-     * counts as an in-flight request, so a deploy waits for it.
+     * How long to wait for an endpoint to answer or refuse a flow's first datagram. After that, the endpoint is assumed
+     * to be reachable. Until then the flow counts as a request in flight, so a deploy waits for it.
      */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -52,7 +52,8 @@ final class FlowRoute implements DatagramLink.Events {
     private final long number;
 
     /**
-     * The current endpoint. Null if there is none, or if it was known only to the process that handed over this flow.
+     * The current endpoint, or null if there is none. It is also null if the flow was inherited from a previous process
+     * and this process does not know its endpoint.
      */
     private @Nullable Endpoint endpoint;
 
@@ -68,15 +69,18 @@ final class FlowRoute implements DatagramLink.Events {
     private byte @Nullable [] header;
 
     /**
-     * A copy of the first datagram, kept until the link sends a second one. If the endpoint's port turns out to be
-     * closed, the datagram was not delivered and can be resent to another endpoint.
+     * A copy of the first datagram, so that it can be resent to another endpoint if this endpoint's port turns out to
+     * be closed. The copy is dropped when a reply arrives or a second datagram is sent.
      */
     private byte @Nullable [] spare;
 
     private boolean settled;
     private long openedNanos;
 
-    /** The last time at which the endpoint sent a datagram or was found to be still suitable. */
+    /**
+     * When the flow last had a reason to stay with its endpoint: either the endpoint sent a datagram, or a periodic
+     * check found it still usable. After {@code LEAVE_NANOS} without either, the flow detaches.
+     */
     private long wantedNanos;
 
     /** @param number see {@link Dialer#link} */
@@ -103,8 +107,8 @@ final class FlowRoute implements DatagramLink.Events {
             } else if (link == present) {
                 port.dropped(DropReason.CONGESTED);
             } else {
-                // Retry this datagram. It was not sent, because the send call only revealed that the endpoint had
-                // refused an earlier one, which ended the link.
+                // A UDP socket reports a refused datagram on a later send. That has just happened and closed the link,
+                // so the current datagram was not sent. Forward it again.
                 flow.forward(datagram);
             }
         } else if (!backlog.add(datagram)) {
@@ -297,8 +301,8 @@ final class FlowRoute implements DatagramLink.Events {
         if (nowNanos - wantedNanos >= LEAVE_NANOS || (health != null && health.isHeld())) {
             leave();
         } else if (health != null && health.has(EndpointFact.LEAVING)) {
-            // Stop counting this flow as in flight, so that it does not delay the endpoint's member from leaving the
-            // cluster. Keep forwarding, because the application may still be running afterwards.
+            // The endpoint's cluster member is shutting down and waits for requests in flight, so stop counting this
+            // flow as one. Keep forwarding, because the application may outlive the member.
             attempt.end(Outcome.ANSWERED);
         } else if (health != null && endpoint != null && attempt.endpoint() == null) {
             count(endpoint);
@@ -343,7 +347,11 @@ final class FlowRoute implements DatagramLink.Events {
         attempt.reset();
     }
 
-    /** @param goesOn whether another process may continue the flow */
+    /**
+     * Closes the link to the endpoint and discards the queued datagrams.
+     *
+     * @param goesOn whether the flow may have been handed over to a replacement process
+     */
     void close(boolean goesOn) {
         if (link != null) {
             link.close(goesOn);
@@ -353,8 +361,8 @@ final class FlowRoute implements DatagramLink.Events {
     }
 
     /**
-     * Enables or disables reading from the endpoint. While reading is disabled, datagrams are left for the process that
-     * takes over.
+     * Enables or disables reading from the endpoint. Reading is disabled while the flow is handed over to a replacement
+     * process, so that the new process receives the pending datagrams.
      */
     void read(boolean on) {
         if (link != null) {

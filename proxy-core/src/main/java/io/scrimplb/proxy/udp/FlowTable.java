@@ -26,12 +26,15 @@ final class FlowTable<F> {
     static final long IN_USE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * The grace period for a flow that is not yet established. After each datagram, the flow is safe from eviction for
-     * this long, so that it can receive a reply. This also limits how many sockets a flood can open per second.
+     * The minimum idle time before a new flow may be evicted in favour of another. This gives the endpoint time to
+     * reply, and limits how many sockets a flood can open per second.
      */
     static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The number of new, not yet established flows that a port can always hold, regardless of its capacity. */
+    /**
+     * The number of slots that are always available to new flows, even if long-running flows have used up the port's
+     * capacity.
+     */
     static final int MIN_PROBATION = 16;
 
     private final ToLongFunction<F> lastUse;
@@ -69,7 +72,7 @@ final class FlowTable<F> {
         (established.size() < room / 4 ? established : probation).put(flow, flow);
     }
 
-    /** Marks a flow as recently used, and returns whether it is established. */
+    /** Marks a flow as recently used. Returns whether it is established, meaning that new flows cannot evict it. */
     boolean used(F flow) {
         return established.get(flow) != null || probation.get(flow) == null;
     }

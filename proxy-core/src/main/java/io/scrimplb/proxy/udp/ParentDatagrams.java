@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
 final class ParentDatagrams implements Destination.Sources {
     private final Set<InetSocketAddress> tunnelSources = ConcurrentHashMap.newKeySet();
 
-    /** @param bound the local address to which the UDP port is bound */
+    /**
+     * Returns the local destination to which a tunnel delivers the datagrams of a parent load balancer.
+     *
+     * @param bound the local address to which the UDP port is bound
+     */
     Destination destination(InetSocketAddress bound) {
         InetAddress host =
                 bound.getAddress().isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound.getAddress();

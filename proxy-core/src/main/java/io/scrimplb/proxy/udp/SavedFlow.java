@@ -34,14 +34,16 @@ record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, 
     private static final Logger log = LoggerFactory.getLogger(SavedFlow.class);
 
     /**
-     * @param member the member that offers the endpoint, or empty if unknown
+     * The saved state of a flow's link to its endpoint.
+     *
+     * @param member the cluster member that runs the endpoint, or empty if unknown
      * @param number see {@link Dialer#link}
      * @param descriptor the file descriptor of the socket to the endpoint, or -1 if there is none
      */
     record Route(InetSocketAddress endpoint, String member, long number, int descriptor) {
         /**
-         * Returns whether this route refers to the given endpoint. Tunnel addresses cannot be compared directly,
-         * because each process assigns its own.
+         * Returns whether {@code other} is the endpoint that the flow used in the previous process. Each process
+         * assigns its own addresses to tunnelled endpoints, so those are compared by member, host and port instead.
          */
         boolean leadsTo(Endpoint other) {
             InetAddress host = other.address().getAddress();

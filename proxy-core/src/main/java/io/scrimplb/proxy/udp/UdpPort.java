@@ -47,12 +47,16 @@ public final class UdpPort implements DatagramService, Sweepable {
     static final int MAX_HANDED_OVER = 2_048;
 
     /**
-     * The initial flow limit for a port with tunnelled endpoints. A backend may have a lower limit than this proxy,
-     * which only becomes apparent when it refuses a flow.
+     * The initial flow limit for a port whose endpoints are reached through a tunnel. The backend at the other end has
+     * its own limit, which this proxy does not know. The proxy therefore starts with this value and raises it until the
+     * backend refuses a flow.
      */
     private static final int FIRST_TUNNEL_ROOM = 1_024;
 
-    /** While there is demand, each sweep raises the limit on tunnelled flows by {@code 1/TUNNEL_GROWTH_PART}. */
+    /**
+     * Controls how fast the limit on tunnelled flows grows when more are needed. Each periodic check raises the limit
+     * by {@code 1/TUNNEL_GROWTH_PART} of its value.
+     */
     private static final int TUNNEL_GROWTH_PART = 32;
 
     private static final long CALL_SECONDS = 10;
@@ -299,8 +303,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Evicts flows because connections have exhausted the memory budget. All flows that are not yet established are
-     * evicted. If there are none, half of the established flows are evicted.
+     * Ends some flows to free memory when the memory budget is exhausted. New flows that are still on probation go
+     * first, all at once. If there are none, the less recently used half of the established flows is ended.
      */
     @Override
     public void evict() {
@@ -354,8 +358,9 @@ public final class UdpPort implements DatagramService, Sweepable {
             handedOver = false;
             flows.values().forEach(flow -> flow.route.read(true));
             Set<Integer> unused = new HashSet<>(before.descriptors());
-            // Resume the flows in saved order, most important first, because only the first ones are protected from
-            // eviction. Then touch them in reverse, so that the most important flow is also the most recently used.
+            // The saved flows are sorted with the most important first. Add them in that order, because the table
+            // protects only its first flows from eviction. Then mark them as used in reverse order, so that the most
+            // important flow is the last to be evicted.
             List<Flow> resumed = new ArrayList<>();
             for (SavedFlow one : saved) {
                 Flow flow = resume(one);

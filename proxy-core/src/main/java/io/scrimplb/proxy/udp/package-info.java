@@ -7,7 +7,7 @@
  * flow, and {@code FlowRoute} is the endpoint side.
  *
  * <p>The source address of a datagram is easy to spoof. Flows therefore never count against the limits of a client
- * address, and a new flow never evicts a flow that is in use.
+ * address, and a new flow never evicts an established flow that is in use.
  */
 @NullMarked
 package io.scrimplb.proxy.udp;

@@ -38,12 +38,12 @@ public final class Attempt {
     private static final int MAX_HOPELESS = 3;
 
     /**
-     * The maximum number of connect timeouts on a busy endpoint that a request tolerates. This amounts to one minute
-     * with the default timeout.
+     * Maximum number of times that a request tries again after a connect timeout at an endpoint that is alive but
+     * overloaded. With the default timeout, the attempts add up to one minute.
      */
     private static final int MAX_BUSY_CONNECTS = 20;
 
-    /** Time without a response from an endpoint after which its host is checked. */
+    /** If an endpoint has been stalled for this long, the proxy checks whether its host is still reachable. */
     private static final long HOST_DOUBT_NANOS = 1_000_000_000L;
 
     /**
@@ -66,8 +66,8 @@ public final class Attempt {
     private int busyConnects;
 
     /**
-     * The detector that was told that this request is waiting on a new connection to its endpoint, or null if none was
-     * told.
+     * The detector to notify when the response arrives, or null if there is none. It is set when a new connection has
+     * to wait, which may mean that idle connections are blocking the endpoint's workers.
      */
     private @Nullable BlockedWorkerDetector awaitedWorker;
 
@@ -76,7 +76,10 @@ public final class Attempt {
 
     private boolean stream;
 
-    /** The endpoint that held the client's sticky session at the last selection, or null if there is none. */
+    /**
+     * The endpoint to which a sticky cookie or hash key ties the request, or null if there is none. Updated whenever an
+     * endpoint is selected.
+     */
     private @Nullable Endpoint session;
 
     /**
@@ -85,7 +88,10 @@ public final class Attempt {
      */
     private boolean endpointExpected;
 
-    /** Whether a later snapshot has an endpoint that {@link #upstream} lacks. */
+    /**
+     * Whether the application has gained an endpoint since {@link #upstream} was set. If so, the request can try that
+     * endpoint instead of failing.
+     */
     private boolean outdated;
 
     /** @param trials is notified of ejected endpoints */
@@ -179,8 +185,8 @@ public final class Attempt {
     }
 
     /**
-     * Records whether the latest snapshot has added an endpoint since this request looked for one. If so, the request
-     * may wait instead of failing, and {@link #recheck} can find the new endpoint.
+     * Checks whether {@code latest}, the application's newest configuration, has an endpoint that this request has not
+     * seen. If so, the request may wait instead of failing, and {@link #recheck} can find the new endpoint.
      */
     public void compareWith(Upstream latest) {
         Upstream before = upstream;
@@ -212,9 +218,9 @@ public final class Attempt {
     }
 
     /**
-     * Looks for an endpoint again, using the upstream from a newer snapshot. The endpoint is selected as for a new
-     * request, so previously tried endpoints are eligible again. The request leaves the queue if an endpoint is found,
-     * unless that endpoint is known to be unreachable.
+     * Checks whether a queued request can now get an endpoint from {@code now}, the application's newest configuration.
+     * If so, removes the request from the queue and returns true. Endpoints that the request has already tried are
+     * considered again, unless they are known to be unreachable.
      */
     public boolean recheck(Upstream now) {
         of(now);
@@ -223,8 +229,8 @@ public final class Attempt {
         Endpoint found = now.balancer().pick(pick);
         if (found == null
                 || found.state().health().ejection().isUnreachable()
-                // After one unanswered attempt, do not retry on an endpoint that is dropping requests. A background
-                // probe will soon show whether it has stopped.
+                // This request has already gone unanswered once, so do not spend a retry on an endpoint that is closing
+                // connections without responding. A background probe will soon show whether that endpoint has stopped.
                 || (sent.isUnanswered() && found.state().health().stall().isBroken())
                 || EndpointChoice.isWorthWaiting(now, pick, found)) {
             return false;
@@ -281,7 +287,8 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether the current attempt may be abandoned in order to retry the request on another healthy endpoint.
+     * Returns whether the request can give up on its current endpoint and be retried elsewhere. This requires another
+     * healthy endpoint and room in the retry budget. If the result is true, the retry has been charged to the budget.
      */
     public boolean hasBetter() {
         Upstream among = upstream;
@@ -345,10 +352,10 @@ public final class Attempt {
     }
 
     /**
-     * Marks the current attempt as having no predictable end.
+     * Records that the response or session may go on indefinitely, for example because it has no declared length.
      *
-     * @param isStream whether it is known to be long-lived, like a WebSocket. Otherwise {@link #age} classifies it as a
-     *     stream later
+     * @param isStream true to count it as a long-lived stream at once, as for a WebSocket. Otherwise {@link #age} does
+     *     so after a few seconds
      */
     public void openEnded(boolean isStream) {
         openEnded = true;
@@ -359,8 +366,8 @@ public final class Attempt {
     }
 
     /**
-     * If an attempt has no predictable end and has run for long enough, counts it as a long-lived stream. Called at
-     * every sweep while the attempt is active.
+     * Counts a session or a response of unknown length as a long-lived stream once it has lasted a few seconds.
+     * Draining does not wait for such streams. Called periodically while the attempt is active.
      */
     public void age(long nowNanos) {
         if (openEnded) {
@@ -402,8 +409,8 @@ public final class Attempt {
     }
 
     /**
-     * Updates the endpoint's health from the state of the connection on which the request is waiting. Returns whether
-     * the endpoint's host is gone.
+     * Returns whether the endpoint's host has become unreachable, and updates the endpoint's health accordingly. {@code
+     * silence} is the kernel's report on whether the host still responds on the request's connection.
      */
     public boolean isHostGone(HostSilence silence) {
         if (current != null && silence == HostSilence.NONE) {
@@ -415,8 +422,8 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether the application's retry timeout has expired for a request sent at the given time. Always false
-     * for a request with a sticky session.
+     * Returns whether a request sent at {@code askedNanos} has waited longer than the application's retry timeout, and
+     * so should be tried on another endpoint. Always false for a request with a sticky session.
      */
     public boolean isRetryDue(long askedNanos) {
         Duration limit =
@@ -443,9 +450,8 @@ public final class Attempt {
         if (endpoint == session && !stopped) {
             return false;
         }
-        // Decide whether the best remaining endpoint is worth a parallel attempt. One that has not passed its health
-        // check qualifies only if the slow endpoint seems to have stopped, since the delay may otherwise be just a lost
-        // packet.
+        // Decide whether to connect to another endpoint in parallel. The delay may be just a lost packet, so do not
+        // resort to an unhealthy or unchecked endpoint unless the slow one seems to have stopped.
         Standing least = opening >= MAX_HOPELESS ? Standing.UNHEALTHY : Standing.UNREACHABLE;
         Standing best = pick.bestStanding(among.endpoints());
         return best.isAtLeast(least) && (stopped || best.isAtLeast(Standing.DOUBTED) || best == Standing.UNREACHABLE);
@@ -460,8 +466,8 @@ public final class Attempt {
     }
 
     /**
-     * Records a successful connection to {@code endpoint} and makes that endpoint the current one. A parallel attempt
-     * may have changed the current endpoint in the meantime.
+     * Records a successful connection to {@code endpoint}, and attributes the rest of the attempt to it. When several
+     * connections are opened in parallel, the winner may not be the endpoint that was selected last.
      */
     public void connected(Endpoint endpoint, long tookNanos) {
         endpoint.state().connected(loop.now());
@@ -472,8 +478,8 @@ public final class Attempt {
     }
 
     /**
-     * Records a failed connection and ends the attempt. A new failure is logged, because only the application's owner
-     * can fix it.
+     * Records that connecting to {@code endpoint} failed, and ends that attempt. If the endpoint is at fault, a
+     * rate-limited warning is logged so that the application's owner can fix it.
      */
     public void connectFailed(Endpoint endpoint, Throwable cause) {
         // Let the request wait if the tunnel is down or the endpoint was removed. The tunnel may reconnect, and a newer

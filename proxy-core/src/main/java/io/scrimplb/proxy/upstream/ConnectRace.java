@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectRace {
     private final List<Entrant> entrants = new ArrayList<>(2);
 
-    /** A connection in the race. */
+    /** One of the connection attempts that run in parallel for a request. */
     public static final class Entrant {
         private final Endpoint endpoint;
         private final long begunNanos;
@@ -76,9 +76,9 @@ public final class ConnectRace {
     }
 
     /**
-     * Ends the race.
+     * Stops waiting for the connections that are still being opened.
      *
-     * @param keep whether the remaining connection attempts may continue; see {@link PendingConnection#leave}
+     * @param keep true to let them finish connecting (see {@link PendingConnection#leave}), false to cancel them
      */
     public void stop(boolean keep) {
         while (!entrants.isEmpty()) {

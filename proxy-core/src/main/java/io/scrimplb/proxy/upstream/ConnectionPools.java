@@ -19,22 +19,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionPools<C extends ConnectionPools.Connection> implements Sweepable {
     /**
-     * The maximum number of idle connections per endpoint. If a thousand responses complete in the same event loop
-     * iteration, a thousand connections are returned before any client sends its next request.
+     * The maximum number of idle connections per endpoint. The limit is high because a thousand responses may complete
+     * at once under load, and all their connections will be needed again a moment later.
      */
     private static final int MAX_IDLE = 1024;
 
     /**
-     * Limits the growth of a pool whose connections a request cannot use, for example because they are reserved for
-     * other clients. From this size on, the oldest connection is closed before a new one is opened.
+     * The pool size from which a new connection replaces the oldest idle one. A request may need a new connection
+     * although the pool is not empty, for example because the pooled ones are reserved for other clients.
      *
-     * <p>On many servers, even an idle connection occupies one of only 150 to 200 workers.
+     * <p>The pool must not keep growing in that case. On many servers, even an idle connection occupies one of only 150
+     * to 200 workers.
      */
     private static final int MAX_PASSED_OVER = 32;
 
     /**
-     * If a request cannot use any pooled connection, the oldest one is closed if it has been idle for this long. That
-     * connection may be reserved for another client, but an active client would have reused it by now.
+     * The idle time after which a pooled connection may be closed to make room for a new one. The connection may be
+     * reserved for another client, but an active client would have reused it by then.
      */
     private static final long REPLACEABLE_NANOS = 1_000_000_000L;
 
@@ -58,8 +59,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     public static final long MAX_IDLE_NANOS = 25_000_000_000L;
 
     /**
-     * A {@link BlockedWorkerDetector} may suspect that idle connections are blocking an endpoint. At most this many
-     * suspect connections are closed between two sweeps, which is 100 per second. The limit keeps a false alarm cheap.
+     * Limits how many connections are closed instead of pooled because a {@link BlockedWorkerDetector} suspects that
+     * they would block the endpoint. The limit applies per sweep and amounts to 100 per second, which keeps a false
+     * alarm cheap.
      */
     private static final int MAX_UNWANTED = 25;
 
@@ -165,7 +167,10 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
                 || endpoint.blockedWorker().mayLackWorkers(nowNanos);
     }
 
-    /** Returns the index of the newest connection with this owner, or -1 if there is none or it has been idle for too long. */
+    /**
+     * Returns the index of the most recently used connection that is reserved for the client {@code owner}. Pass null
+     * to find an unreserved connection. Returns -1 if no such connection was used within {@code maxIdleNanos}.
+     */
     private int findNewest(List<C> pool, @Nullable Object owner, long nowNanos, long maxIdleNanos) {
         for (int i = pool.size() - 1; i >= 0 && nowNanos - pool.get(i).idleSinceNanos() <= maxIdleNanos; i--) {
             if (Objects.equals(owner, pool.get(i).owner())) {

@@ -97,8 +97,9 @@ public final class EndpointChoice {
     }
 
     /**
-     * Returns whether a request can wait for an endpoint's first health check without the risk of timing out or finding
-     * the queue full.
+     * Returns whether {@code endpoint} is awaiting its first health check, and the request can afford to wait for the
+     * result. The check must have been requested recently, the queue timeout must be long enough, and the queue must
+     * have room.
      */
     private static boolean isBeingChecked(Upstream among, Pick pick, Endpoint endpoint) {
         long patienceNanos = among.limits().maxWait().toNanos() / 2;
@@ -134,8 +135,8 @@ public final class EndpointChoice {
                 return true;
             }
         }
-        // Wait if an untried endpoint may still become usable. Also wait if the versions that may serve have no
-        // endpoints at all, because one may appear at any moment.
+        // Waiting may help in two cases. Either the application has no endpoints apart from standby versions, so one
+        // may appear at any moment. Or it has an endpoint that was not tried yet and may become usable.
         return among.endpoints().size() == otherVersions
                 || pick.tried() + unusable < among.endpoints().size();
     }

@@ -105,8 +105,8 @@ public final class EndpointTrials {
     }
 
     /**
-     * Returns whether the upstream has several endpoints. A sole endpoint receives all requests regardless of how it
-     * responds.
+     * Returns whether the upstream has more than one endpoint. If not, there is no point in tracking stalls and errors,
+     * because requests have nowhere else to go.
      */
     private static boolean hasOthers(Upstream upstream) {
         return upstream.endpoints().size() > 1;
@@ -121,7 +121,7 @@ public final class EndpointTrials {
         }
     }
 
-    /** @param listener called on an event loop when a versioned endpoint is ejected */
+    /** @param listener called on an event loop when an endpoint that declares an application version is ejected */
     public void onVersionEjected(Runnable listener) {
         versionEjected = listener;
     }
@@ -141,8 +141,8 @@ public final class EndpointTrials {
     }
 
     /**
-     * Removes all endpoints from the list of suspected failures, and passes each to {@code action} to be probed or
-     * compared with the other endpoints.
+     * Passes each endpoint that has come under suspicion since the last call to {@code action}, which should find out
+     * whether it is really failing.
      */
     public void takeOpen(Consumer<Case> action) {
         for (Case next = open.poll(); next != null; next = open.poll()) {

@@ -40,7 +40,7 @@ final class EndpointWait {
         client = address;
     }
 
-    /** Records that an endpoint that could serve the request is paused or asleep. */
+    /** Records that the request is waiting for a paused or sleeping endpoint, which allows it to wait longer. */
     void held() {
         held = true;
     }
@@ -59,8 +59,8 @@ final class EndpointWait {
             sinceNanos = loop.now();
         }
         long sender = client == null ? 0 : ClientAddresses.network(client);
-        // Allow a longer queue if the endpoint is paused or asleep, or if a failover to another version is awaiting
-        // confirmation from the other proxies. These waits are temporary, so requests should not be dropped.
+        // Allow a longer queue during an interruption that should end soon, so that no requests are dropped. This
+        // covers a paused or sleeping endpoint, and a pending failover to another version.
         boolean soon = held || among.balancer().awaitsConfirmation(loop.now());
         int places = Math.max(among.limits().maxWaiting(), soon ? QueueSpec.MAX_HELD : 0);
         RequestQueue.Waiter taken = among.queue().enter(loop, wakeUp, sender, place, places);
@@ -73,14 +73,17 @@ final class EndpointWait {
     }
 
     /**
-     * Returns whether the request has already waited in the queue until an endpoint was available. Such a request may
-     * go ahead of those that are still queued.
+     * Returns whether the request has already been released from the queue once. It then need not line up again behind
+     * the requests that are still waiting.
      */
     boolean hadTurn() {
         return hadTurn;
     }
 
-    /** Returns whether the wait has timed out or another client's request has displaced this one. */
+    /**
+     * Returns whether the request must give up waiting, because it has timed out or was pushed out of a full queue by
+     * another client's request.
+     */
     boolean isOver(Upstream among) {
         long limitNanos = Math.max(among.limits().maxWait().toNanos(), held ? QueueSpec.MAX_HOLD.toNanos() : 0);
         return place != null && place.isWaiting() && (place.isDisplaced() || loop.now() - sinceNanos >= limitNanos);

@@ -29,8 +29,8 @@ public final class RequestQueue {
     private final AtomicLong arrivals = new AtomicLong();
 
     /**
-     * Clients are served in numbered rounds, with one request per client in each round. This is the number of the
-     * latest round in which a request got an endpoint.
+     * The number of the current round. For fairness, the queue is served in rounds, with one request per client in each
+     * round. A newly arriving client joins the next round.
      */
     private final AtomicLong served = new AtomicLong();
 
@@ -67,7 +67,7 @@ public final class RequestQueue {
             return waiting;
         }
 
-        /** Returns whether another client's request has displaced this entry from the queue. */
+        /** Returns whether this request was pushed out of the full queue to make room for another client's request. */
         public boolean isDisplaced() {
             return displaced;
         }
@@ -142,8 +142,9 @@ public final class RequestQueue {
     }
 
     /**
-     * Makes room for a request from {@code client} by evicting the newest entry of the client with the most entries.
-     * Returns false, and evicts nothing, if no client has at least two more entries than {@code client}.
+     * Tries to make room in the full queue for a request from {@code client}, and returns whether it succeeded. The
+     * client with the most queued requests loses its newest one. It must have at least two more than {@code client}, or
+     * the two would just trade places.
      */
     private boolean displace(long client) {
         Share own = shares.get(client);

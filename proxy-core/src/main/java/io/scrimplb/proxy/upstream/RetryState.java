@@ -32,8 +32,8 @@ final class RetryState {
     }
 
     /**
-     * Returns whether an attempt that has had no response yet may be abandoned for a retry. Call {@link #failed} if it
-     * is abandoned.
+     * Returns whether the request may stop waiting for its current endpoint and be retried. If so, the retry is charged
+     * to the retry budget. Call {@link #failed} when abandoning the endpoint.
      */
     boolean mayGiveUp(Upstream among, long nowNanos) {
         return pay(among, unanswered + 1, nowNanos);

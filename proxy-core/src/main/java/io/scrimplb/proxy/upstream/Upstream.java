@@ -64,10 +64,11 @@ public record Upstream(
             pick -> null);
 
     /**
-     * The state of an upstream that is carried over between snapshots, matched by name.
+     * The part of an upstream that survives configuration changes. A recompiled upstream inherits it from its
+     * predecessor with the same name.
      *
      * @param queue the requests waiting for an endpoint
-     * @param cursor the position of the balancer
+     * @param cursor the round-robin position of the balancer
      * @param sinceNanos the {@link System#nanoTime()} at which the upstream was first compiled
      */
     public record State(
@@ -87,7 +88,7 @@ public record Upstream(
         }
     }
 
-    /** Returns an upstream without TLS, filters, health checks and children. */
+    /** Creates an upstream that has no TLS, filters, health checks or child load balancers. */
     public static Upstream plain(UpstreamSpec spec, State state, List<Endpoint> endpoints, Balancer balancer) {
         return new Upstream(
                 spec, state, endpoints, balancer, null, null, Optional.empty(), Map.of(), 0, List.of(), List.of());
@@ -142,7 +143,8 @@ public record Upstream(
     }
 
     /**
-     * Returns whether a client may open a raw connection to the application.
+     * Returns whether the application's filters allow a client to send traffic that is not parsed as HTTP, such as TCP,
+     * UDP or TLS passthrough.
      *
      * @param client the client's address, or null if unknown
      * @param host the server name from the TLS handshake, or null if there is none
@@ -178,12 +180,18 @@ public record Upstream(
         return levelsBelow > 0 || endpoints.isEmpty();
     }
 
-    /** Whether any endpoint {@linkplain Endpoint#mayChangePath may answer from another path}. */
+    /**
+     * Returns whether any endpoint {@linkplain Endpoint#mayChangePath may serve a different path} from the one
+     * requested, such as an index file.
+     */
     public boolean mayChangePath() {
         return endpoints.stream().anyMatch(Endpoint::mayChangePath);
     }
 
-    /** Returns whether this upstream and the other upstream have endpoints that are served by the same program. */
+    /**
+     * Returns whether this application and {@code other} forward to the same server program through any of their
+     * endpoints. If so, one application's content may be reachable through the other's route.
+     */
     public boolean sharesProgramWith(Upstream other) {
         return endpoints.stream().anyMatch(own -> other.endpoints.stream().anyMatch(own::isSameProgramAs));
     }
@@ -193,7 +201,7 @@ public record Upstream(
         return limits().maxInFlight() != Integer.MAX_VALUE;
     }
 
-    /** Returns whether a member has failed to start one of the sleeping endpoints. */
+    /** Returns whether an attempt to wake one of the application's sleeping endpoints has failed. */
     public boolean hasFailedToStart() {
         for (Endpoint endpoint : endpoints) {
             if (endpoint.state().health().hold() == Hold.START_FAILED) {
@@ -219,8 +227,8 @@ public record Upstream(
     }
 
     /**
-     * Returns the current reasons to avoid an endpoint, each with the time when it arose. {@code WAITING} is omitted if
-     * the endpoint is serving in place of another version.
+     * Returns the reasons why requests currently avoid {@code endpoint}, each with the time at which it arose. An
+     * endpoint of a standby version is not reported as {@code WAITING} while traffic has failed over to it.
      */
     public Map<EndpointFact, Instant> facts(Endpoint endpoint) {
         Map<EndpointFact, Instant> facts = endpoint.state().health().facts();
@@ -230,7 +238,7 @@ public record Upstream(
         return facts;
     }
 
-    /** Returns the endpoints, excluding those whose version is still waiting to receive traffic. */
+    /** Returns all endpoints except those that run a standby version of the application. */
     public List<Endpoint> admitted() {
         return balancer.usesVersions()
                 ? endpoints.stream()

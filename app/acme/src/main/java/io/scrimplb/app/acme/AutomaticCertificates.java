@@ -28,7 +28,10 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
     private final boolean replacing;
     private final Worker worker = Worker.named("acme-switch");
 
-    /** Guards {@code hosts}. Unlike this object's own lock, it is never held during file I/O. */
+    /**
+     * Guards {@code hosts}. It is a separate lock so that updating the hosts never waits for the file I/O in the
+     * synchronized methods.
+     */
     private final Object hostsLock = new Object();
 
     private Map<String, Claims> hosts = Map.of();
@@ -130,7 +133,9 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
         return running.notReady();
     }
 
-    /** Stops the service, so that another load balancer takes over the orders. */
+    /**
+     * Stops the ACME service at the start of shutdown, so that another load balancer takes over ordering certificates.
+     */
     @Override
     public void leave() {
         close();

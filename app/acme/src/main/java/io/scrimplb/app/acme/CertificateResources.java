@@ -18,7 +18,11 @@ public final class CertificateResources {
         this.automatic = automatic;
     }
 
-    /** @param automatic empty without {@code acme} in the configuration */
+    /**
+     * Creates the API resource for renewing a certificate.
+     *
+     * @param automatic supplies the ACME service, or empty while automatic certificates are disabled
+     */
     public static Resource of(Supplier<Optional<AcmeService>> automatic) {
         CertificateResources resources = new CertificateResources(automatic);
         return new Resource("POST", "/api/v1/certificates/{name}/renew", Access.OPERATE, resources::renew);

@@ -71,8 +71,8 @@ public final class AgentModule implements FeatureModule {
         var own = new OwnApplications(balancer);
         HostedApplications hosted = own.hosted();
         balancer.extend(own);
-        // Open placements() first. It passes announcements to the registry, and these features announce this machine's
-        // applications.
+        // Features receive cluster events in the order in which they were opened. Put these just before placements(),
+        // which answers members' questions about how their applications are routed.
         for (Feature feature : hosted.features()) {
             balancer.opening().before(balancer.placements(), feature);
         }

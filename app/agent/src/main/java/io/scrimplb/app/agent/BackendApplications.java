@@ -55,8 +55,8 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         }
         backend.add(applications);
         backend.starting().before(Features.OTHERS, applications.hosted.tunnels());
-        // Start last, so that the admin address is bound before the tunnels connect. The tunnels need that address in
-        // order to block connections to the admin API.
+        // Start this feature last, because it opens the tunnels. A tunnel must refuse connections to the admin API, and
+        // that address is not known until the admin server has started.
         backend.starting().last(applications);
         backend.leaving().before(backend.cluster(), applications);
     }
@@ -79,7 +79,10 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         }
     }
 
-    /** Drains the applications and then closes the tunnels, which carry the requests that are being drained. */
+    /**
+     * Waits for the requests in flight to finish, and only then closes the tunnels, because those requests may be using
+     * them.
+     */
     @Override
     public void leave() {
         try {

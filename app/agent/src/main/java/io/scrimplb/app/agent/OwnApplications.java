@@ -27,9 +27,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Announces the applications on a load balancer's own machine to its registry and to the other load balancers. The
- * local registry receives their loopback addresses. The other load balancers receive an ordinary backend announcement,
- * which never contains those addresses. Thread-safe.
+ * Lets a load balancer host applications on its own machine, as a backend does. Thread-safe.
+ *
+ * <p>The applications are announced twice. This load balancer's own registry gets their loopback addresses. The other
+ * load balancers cannot use those addresses, so they get an ordinary backend announcement.
  */
 final class OwnApplications implements Announcer.Audience, MembershipEvents, Feature, BalancerExtension {
     private static final String LOOPBACK = "127.0.0.1";
@@ -131,12 +132,12 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     public void announce(Announcement announcement, Announcement located) {
         Membership joined = cluster.joined();
         boolean none = announcement.applications().stream().allMatch(Application::isClosed);
-        // If this machine has no applications to serve, announce that tunnels are off, so that the other load balancers
-        // do not wait for a tunnel from this machine.
+        // If there is nothing to serve, announce that tunnels are off. Otherwise the other load balancers would wait
+        // for a tunnel that this machine never opens.
         joined.announce(none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement);
         hadAny = hadAny || !announcement.applications().isEmpty();
-        // Update the local registry too, except during shutdown. This load balancer still needs its routes then, to
-        // serve its last clients.
+        // Pass the announcement to this load balancer's own registry too. Skip the one that says it is leaving, because
+        // it needs its routes until its last clients are served.
         if (hadAny && !announcement.leaving()) {
             // The local registry gets the applications' loopback addresses. TunnelMode.AUTO tells the registry that the
             // addresses are valid only on this machine.

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the {@link DnsService} if DNS is configured, or when the first heartbeat from a name server arrives. The
- * service's classes are not loaded before then. Thread-safe.
+ * Starts the {@link DnsService} on demand, so that its classes are loaded only if needed. It is needed if this load
+ * balancer publishes DNS records, or once a heartbeat arrives from another one that does. Thread-safe.
  */
 public final class DnsFeature implements Feature, OwnNameServers {
     private static final Logger log = LoggerFactory.getLogger(DnsFeature.class);
@@ -116,8 +116,8 @@ public final class DnsFeature implements Feature, OwnNameServers {
     }
 
     /**
-     * Returns whether this member can serve all traffic sent to its address. A DNS-only member does not need to reach
-     * any application.
+     * Returns whether this load balancer is able to take the virtual IP's traffic. Its name server, if it has one, must
+     * be answering. Its proxy must be ready too, unless the load balancer is used only as a name server.
      */
     public boolean canServe() {
         boolean onlyDns = dns.server().isPresent() && !dns.handOut();
@@ -129,7 +129,10 @@ public final class DnsFeature implements Feature, OwnNameServers {
         return service == null || service.isOpen();
     }
 
-    /** Starts answering queries on newly added host addresses. Blocks briefly. */
+    /**
+     * Makes the name server listen on any IP addresses that this machine has just gained, such as the virtual IP.
+     * Blocks briefly.
+     */
     public void addressesChanged() {
         if (service != null) {
             service.addressesChanged();
@@ -155,7 +158,10 @@ public final class DnsFeature implements Feature, OwnNameServers {
         }
     }
 
-    /** After {@link #leave}, blocks while resolvers may still send clients here. */
+    /**
+     * Blocks until this load balancer's address should have expired from the caches of DNS resolvers. Call this after
+     * {@link #leave} has removed the address from DNS.
+     */
     public void awaitResolvers() {
         try {
             TimeUnit.NANOSECONDS.sleep(cachedUntilNanos - System.nanoTime());

@@ -77,7 +77,8 @@ public final class FleetModule implements FeatureModule {
         // assume that the address was already unlisted, and would not wait for resolver caches to expire.
         balancer.leaving().before(balancer.readiness(), dns);
         balancer.leaving().after(balancer.readiness(), virtualIp, Feature.onLeave(dns::awaitResolvers), tree);
-        // Hand over the DNS entry and the virtual IP while the load balancer is still ready.
+        // Stop these features first, so that the load balancer still counts as ready when it hands its DNS entry and
+        // virtual IP to a replacement process.
         balancer.stopping().first(orchestrator, dns, virtualIp);
     }
 

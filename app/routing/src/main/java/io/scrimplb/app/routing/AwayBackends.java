@@ -40,8 +40,8 @@ public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
     public AwayBackends(
             RegistryAccess control, Peers peers, Roster roster, Codec<List<SavedBackend>> codec, Worker worker) {
         this.control = control;
-        // Detect changes to an entry by hashing only the backend's address. Nothing else changes while a backend is
-        // away, but the address can, when another load balancer verifies it.
+        // Replication compares entries by a hash, which needs to cover only the backend's address. A backend that has
+        // left announces nothing new, but its address can still change when another load balancer verifies it.
         this.definition = TableDefinition.of(
                         "away-backends",
                         codec,

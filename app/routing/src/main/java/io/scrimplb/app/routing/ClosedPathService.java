@@ -34,6 +34,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Saves the {@linkplain ClosedPath closed paths} to disk and replicates them between load balancers. Thread-safe.
+ *
+ * <p>A closed path is a route of an application with access filters, such as a password. Whenever that application is
+ * missing, the route answers 503, so that its requests cannot fall through to an application without those filters.
  */
 public final class ClosedPathService implements Feature, TableStorage<ClosedPath> {
     /**
@@ -60,9 +63,9 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
     /**
-     * The serialized form of an entry, used in the file and in messages.
+     * The JSON form of a {@code ClosedPath}, used in the file and in cluster messages.
      *
-     * @param rights the rights of the entry's owner, or empty if they are unlimited
+     * @param rights what the token of the application's owner allows, or empty if there are no restrictions
      */
     private record Line(
             String name,
@@ -141,9 +144,11 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     }
 
     /**
-     * Migrates a state directory from an older version, which did not store closed paths. If no closed paths are known,
-     * they are derived from the protected paths of the saved backends. Call this method after {@link #open} and before
-     * the control loop starts.
+     * Upgrades the state left by an older Scrimp version, which did not record the paths to block when an application
+     * with access filters disappears. If no such records exist, they are rebuilt from the saved announcements of the
+     * backends.
+     *
+     * <p>Call this method after {@link #open} and before the control loop starts.
      */
     public void takeOver(RegistryPolicy policy, SavedBackends backends) {
         if (registry.closedPaths().isEmpty()) {
@@ -196,8 +201,9 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     }
 
     /**
-     * Applies the result of {@link Registry#removals} on all load balancers.
+     * Unblocks the paths of a removed application on all load balancers.
      *
+     * @param entries the result of {@link Registry#removals}
      * @return a future that completes, on any thread, when the load balancers have reported whether they saved the
      *     change. It fails if applying the change throws an exception
      */

@@ -58,8 +58,8 @@ public final class EndpointProblems {
     }
 
     /**
-     * Combines the failures into one cause per endpoint. Causes that are added later are more specific and replace
-     * earlier causes.
+     * Returns one problem per failing endpoint. If an endpoint appears in several arguments, the most specific
+     * explanation wins: {@code refused}, then {@code unhealthy}, then {@code failing}.
      */
     static Map<String, Problem> causes(
             Map<String, Set<String>> refused, List<FailingEndpoint> failing, List<UnhealthyEndpoint> unhealthy) {
@@ -103,8 +103,8 @@ public final class EndpointProblems {
     public static Problem unreachable(
             String application, String label, InetSocketAddress address, boolean here, boolean refused) {
         InetAddress host = address.getAddress();
-        // For a local or tunneled application, simply report a closed port. Listening only on loopback cannot be the
-        // cause, as it can for a remote application.
+        // A remote application may be unreachable because it listens only on loopback. That cannot be the cause for a
+        // local or tunneled application, so simply report a closed port.
         if (here || TunnelAddress.is(host) || PortWatch.isLocal(host)) {
             return RoutingProblem.PORT_CLOSED.about(application, label);
         }
@@ -114,7 +114,7 @@ public final class EndpointProblems {
                         application, label, host.getHostAddress(), address.getPort());
     }
 
-    /** Returns whether a cause means that no connection can be made. */
+    /** Returns whether {@code cause} is one of the problems that say that connecting to an endpoint fails. */
     public static boolean isUnreachable(Problem cause) {
         return Stream.of(
                         RoutingProblem.PORT_CLOSED,
@@ -124,7 +124,10 @@ public final class EndpointProblems {
                 .anyMatch(cause::is);
     }
 
-    /** Rewords a reason returned by {@link #reasons} for a UDP application. */
+    /**
+     * Adapts a text from {@link #reasons} to UDP, which has no connections. An unreachable endpoint is described as
+     * "takes no datagrams", and other texts are returned unchanged.
+     */
     public static String ofUdp(String reason) {
         return reason.equals(EjectionReason.UNREACHABLE.description()) ? "takes no datagrams" : reason;
     }

@@ -39,18 +39,20 @@ public final class SavedBackends {
     static final Duration MAX_AGE = Duration.ofHours(1);
 
     /**
-     * A backend that has not been seen for this long is ignored, even if the file was written more recently. The
-     * running registry applies the same limit.
+     * Limits how long ago a saved backend may have left the cluster and still be restored. A running load balancer
+     * forgets a departed backend after the same time.
      */
     static final Duration MAX_UNSEEN = RegistryPolicy.Retention.defaults().away();
 
     /** Minimum time between two writes. */
     private static final Duration PAUSE = Duration.ofSeconds(2);
 
-    /** Interval at which an unchanged table is rewritten to update its timestamp. */
+    /**
+     * Interval at which the file is rewritten even without changes, so that the next run does not reject it as too old.
+     */
     private static final Duration REFRESH = Duration.ofMinutes(5);
 
-    /** Maximum size of the file in characters. Backends that do not fit are omitted. */
+    /** Maximum total size of the saved announcements, in UTF-8 bytes. Backends that do not fit are omitted. */
     private static final int MAX_CHARS = 3 << 20;
 
     private static final JsonBinding BINDING = JsonBinding.STANDARD.withZeroForAbsent();
@@ -115,8 +117,8 @@ public final class SavedBackends {
     }
 
     /**
-     * Returns a codec that uses the file format for cluster messages. The sender's clock may be wrong, so timestamps
-     * are interpreted relative to the time at which the message was written.
+     * Returns a codec for sending backends to other load balancers, in the same format as the file. The sender's clock
+     * may be wrong, so decoding preserves the age of each timestamp instead of its absolute value.
      */
     public Codec<List<SavedBackend>> codec() {
         return new Codec<>(known -> text(known, clock.instant()), text -> {

@@ -50,7 +50,10 @@ public final class StaticBackends implements AutoCloseable {
     /** How long startup or a reload waits for DNS lookups. Late results are applied when they arrive. */
     private static final long WAIT_SECONDS = 5;
 
-    /** A placeholder address from the range reserved for documentation (RFC 5737). */
+    /**
+     * The address that a preview uses for an application whose real address is not known yet. It is in the range
+     * reserved for documentation (RFC 5737).
+     */
     private static final HostPort EXAMPLE = new HostPort("192.0.2.1", 80);
 
     private final HostLookup lookup;

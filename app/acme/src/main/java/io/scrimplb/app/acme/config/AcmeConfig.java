@@ -31,8 +31,9 @@ public record AcmeConfig(
         int httpPort)
         implements RoutingHints {
     /**
-     * Returns the {@code acme} section, or its defaults if it is absent. The defaults apply when only the {@code
-     * defaults/acme} document enables certificates.
+     * Returns the {@code acme} section of the configuration file, or default settings if there is none. Automatic
+     * certificates can be in use without that section, because the shared {@code defaults/acme} document can enable
+     * them too.
      */
     public static AcmeConfig of(LoadBalancerConfig config) {
         return config.section(AcmeConfig.class)
@@ -59,11 +60,11 @@ public record AcmeConfig(
          * TLS-ALPN-01, and then DNS-01 if {@code dns} is configured.
          */
         AUTO,
-        /** A file below {@code http://HOST/.well-known/acme-challenge/} (RFC 8555, 8.3). */
+        /** The CA fetches a file below {@code http://HOST/.well-known/acme-challenge/} (RFC 8555, 8.3). */
         HTTP_01,
-        /** A certificate for connections with {@code acme-tls/1} (RFC 8737). */
+        /** The CA connects with the ALPN protocol {@code acme-tls/1} and expects a special certificate (RFC 8737). */
         TLS_ALPN_01,
-        /** A DNS record, created through {@code dns} or {@code dnsHook} (RFC 8555, 8.4). */
+        /** The CA looks up a TXT record, which is created through {@code dns} or {@code dnsHook} (RFC 8555, 8.4). */
         DNS_01
     }
 }

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The keys of {@code acme}. */
+/** Declares and validates the {@code acme} section of the configuration. */
 public final class AcmeSchema implements ConfigSection {
     private static final Key<String> EMAIL = TlsSchema.ACCOUNT_EMAIL;
     private static final Key<Boolean> TERMS = TlsSchema.ACCOUNT_TERMS;
@@ -142,8 +142,8 @@ public final class AcmeSchema implements ConfigSection {
     }
 
     /**
-     * Returns whether the section enables automatic certificates, as opposed to only configuring how they would be
-     * ordered.
+     * Returns whether the {@code acme} section turns on automatic certificates. Only the email address and the
+     * agreement to the CA's terms do that; the other keys merely control how certificates are ordered.
      */
     private static boolean isOn(Values acme) {
         return acme.has(EMAIL) || acme.has(TERMS);

@@ -26,8 +26,8 @@ import java.util.Comparator;
  */
 record AcmeAccount(URL location, KeyPair pair, Instant created) {
     /**
-     * Ranks older accounts higher. If both sides of a partition created an account, all load balancers use the
-     * higher-ranked account.
+     * Decides which ACME account the cluster keeps when there are two, as can happen after a network partition. The
+     * older account compares as greater, and wins.
      */
     static final Comparator<AcmeAccount> BETTER = Comparator.comparing(AcmeAccount::created)
             .reversed()

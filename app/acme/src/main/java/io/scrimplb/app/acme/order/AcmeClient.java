@@ -82,8 +82,8 @@ final class AcmeClient {
     }
 
     /**
-     * Returns whether the CA supports renewal information (RFC 9773), in which case an order can name the certificate
-     * that it replaces.
+     * Returns whether the CA supports ACME Renewal Information (RFC 9773). Such a CA suggests when to renew, and lets a
+     * renewal order name the certificate that it replaces.
      */
     boolean suggestsRenewals() throws AcmeException, IOException {
         return session().resourceUrlOptional(Resource.RENEWAL_INFO).isPresent();
@@ -138,8 +138,9 @@ final class AcmeClient {
     }
 
     /**
-     * Extracts element {@code [0]} from the start of a SEQUENCE wrapped in an OCTET STRING. Only single-byte lengths
-     * are supported.
+     * Extracts the key identifier from a DER-encoded authorityKeyIdentifier extension. The expected nesting is OCTET
+     * STRING, SEQUENCE, element {@code [0]}. Returns empty for any other layout, or if a length field takes more than
+     * one byte.
      */
     private static Optional<byte[]> keyIdentifier(byte[] extension) {
         int at = 4;

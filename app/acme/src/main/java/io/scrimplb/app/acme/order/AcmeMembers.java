@@ -17,10 +17,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the other load balancers for certificate sharing. A peer that uses the same CA announces its participation
- * with a periodic hello message. This class records which peers participate, which have sent all their certificates,
- * when to send each peer the next hello, and which load balancer places orders. The caller supplies the time. Not
+ * Tracks the other load balancers with which this one shares automatic certificates. The caller supplies the time. Not
  * thread-safe.
+ *
+ * <p>A peer <em>participates</em> once it has sent a hello message naming the same CA. This class knows which peers
+ * participate, whether their certificates have arrived, and when each is due for another hello. It also picks the one
+ * load balancer that orders certificates.
  */
 final class AcmeMembers {
     /**
@@ -77,7 +79,10 @@ final class AcmeMembers {
      */
     private @Nullable String missed;
 
-    /** Applies a view. Returns the ids of the load balancers that have left. */
+    /**
+     * Updates the list of peers after a change in cluster membership. Returns the IDs of the load balancers that have
+     * left.
+     */
     List<String> view(PeerView view, Instant now) {
         order = view.all();
         self = view.self().id();
@@ -89,9 +94,9 @@ final class AcmeMembers {
     }
 
     /**
-     * Adjusts the timers after the system clock was changed, so that no peer gains or loses time.
+     * Shifts the timeouts for peers after the system clock has jumped, so that they expire neither early nor late.
      *
-     * @param step the clock change; negative if the clock was set back
+     * @param step how far the clock jumped; negative if it was set back
      */
     void clockSet(Duration step) {
         others.values().forEach(other -> {
@@ -100,7 +105,7 @@ final class AcmeMembers {
         });
     }
 
-    /** Returns this load balancer's ID, or an empty string before the first view. */
+    /** Returns this load balancer's member ID, or an empty string until the cluster's members are known. */
     String self() {
         return self;
     }
@@ -157,7 +162,11 @@ final class AcmeMembers {
         }
     }
 
-    /** Records that a peer is serving this load balancer's challenges up to the given revision. */
+    /**
+     * Records a peer's confirmation that it is ready to answer this load balancer's ACME challenges.
+     *
+     * @param revision the version of the challenge list that the peer confirmed
+     */
     void confirmed(String id, long revision) {
         Peer other = others.get(id);
         if (other != null) {
@@ -166,8 +175,10 @@ final class AcmeMembers {
     }
 
     /**
-     * Returns the peers that have not yet confirmed that they can answer this load balancer's ACME challenges, as of
-     * the given revision. Peers that are known not to use automatic certificates are left out.
+     * Returns the peers that have yet to confirm that they are ready to answer our ACME challenges. Peers that do not
+     * use automatic certificates are left out.
+     *
+     * @param revision the version of our challenge list that a peer must at least have confirmed
      */
     Set<String> unconfirmed(long revision, Instant now) {
         Set<String> missing = new HashSet<>();
@@ -179,7 +190,10 @@ final class AcmeMembers {
         return missing;
     }
 
-    /** Returns the participating peers, each with its public encryption key. */
+    /**
+     * Returns the peers that share certificates with this load balancer. Each member ID maps to the public key used to
+     * encrypt secrets for that peer.
+     */
     Map<String, PublicKey> participants() {
         Map<String, PublicKey> participants = new LinkedHashMap<>();
         others.forEach((id, other) -> {
@@ -190,12 +204,15 @@ final class AcmeMembers {
         return participants;
     }
 
-    /** Returns the peers that did not announce their participation in time. */
+    /**
+     * Returns the peers that are assumed not to share certificates, because no hello message naming our CA arrived from
+     * them in time.
+     */
     List<String> nonParticipants(Instant now) {
         return ids(other -> other.key == null && other.isTooLate(now));
     }
 
-    /** Returns the peers that may still send certificates. */
+    /** Returns the peers whose certificates this load balancer is still waiting for. */
     List<String> awaited(Instant now) {
         return ids(other -> other.isAwaited(now));
     }
@@ -215,7 +232,7 @@ final class AcmeMembers {
                 .toList();
     }
 
-    /** Returns the addresses of all participating peers. */
+    /** Returns the IP addresses of all peers that share certificates with this load balancer. */
     Set<InetAddress> addresses() {
         Set<InetAddress> all = new HashSet<>();
         others.values().forEach(other -> all.addAll(other.addresses));

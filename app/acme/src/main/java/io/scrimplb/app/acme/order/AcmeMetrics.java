@@ -18,7 +18,7 @@ final class AcmeMetrics {
     /** The CA rejected the order. */
     static final String FAILED = "failed";
 
-    /** The order failed before it counted toward the CA's rate limits. */
+    /** The order failed in a way that does not count toward the CA's rate limits, such as a network error. */
     static final String PUT_OFF = "put-off";
 
     private final Metrics meters;
@@ -30,7 +30,11 @@ final class AcmeMetrics {
         List.of(ISSUED, FAILED, PUT_OFF).forEach(this::counter);
     }
 
-    /** @param now whether this load balancer orders certificates */
+    /**
+     * Sets the gauge that shows whether this load balancer is the one that orders certificates.
+     *
+     * @param now true if it currently is
+     */
     void leads(boolean now) {
         leads = now;
     }

@@ -36,7 +36,10 @@ import org.slf4j.LoggerFactory;
 final class AcmeOrder {
     private static final Logger LOG = LoggerFactory.getLogger(AcmeOrder.class);
 
-    /** How long to wait for the order to become ready and, separately, for the CA to sign the certificate. */
+    /**
+     * Timeout for each of the last two steps of an order: waiting until the CA is ready for the signing request, and
+     * waiting for the signed certificate.
+     */
     private static final Duration SIGNING = Duration.ofMinutes(2);
 
     /**
@@ -57,14 +60,17 @@ final class AcmeOrder {
     static final class PendingKeys {
         private record Pending(String orderUrl, KeyPair pair) {}
 
-        /** At most one pending key per host. */
+        /** Maps each host to the key pair of its unfinished order. */
         private final Map<String, Pending> keys = new ConcurrentHashMap<>();
 
         void put(String host, String orderUrl, KeyPair pair) {
             keys.put(host, new Pending(orderUrl, pair));
         }
 
-        /** Returns the key for an order, or empty if this process did not submit its signing request. */
+        /**
+         * Returns the key pair that this process generated for the order's certificate. Returns empty if it generated
+         * none, for example because another load balancer sent the signing request.
+         */
         Optional<KeyPair> get(String host, String orderUrl) {
             return Optional.ofNullable(keys.get(host))
                     .filter(pending -> pending.orderUrl().equals(orderUrl))
@@ -108,7 +114,8 @@ final class AcmeOrder {
     }
 
     /**
-     * Returns whether a locally generated test challenge can be fetched through the host name. Does not contact the CA.
+     * Tests whether HTTP requests for the host reach this cluster, by serving a made-up challenge and fetching it
+     * through the host name. Does not contact the CA.
      */
     private boolean arrivesHere() throws OrderFailure, InterruptedException {
         String token = UUID.randomUUID().toString();
@@ -227,9 +234,10 @@ final class AcmeOrder {
     }
 
     /**
-     * Returns whether this load balancer can still obtain a certificate from an order with the given status.
+     * Returns whether an existing order is worth resuming. Once the signing request has been sent, the order is useful
+     * only to the load balancer that has the matching private key.
      *
-     * @param keyHere whether this load balancer has the certificate's key
+     * @param keyHere whether this load balancer has that key
      */
     static boolean isUsable(Status status, boolean keyHere) {
         return switch (status) {

@@ -156,7 +156,7 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Sets the hosts that may get certificates.
+     * Tells the service which host names are in use. Certificates are ordered only for these.
      *
      * @param hosts the lower-case hosts that applications serve on TLS listeners, each mapped to the permissions of the
      *     application's owner
@@ -166,7 +166,11 @@ public final class AcmeService implements Feature {
         workers.events().execute(() -> publisher.held(now));
     }
 
-    /** @param challenges the challenges that the proxy is now serving */
+    /**
+     * Reports that the proxy has been reconfigured, so that orders waiting for a challenge to go live can continue.
+     *
+     * @param challenges the ACME challenges that the proxy now answers
+     */
     public void applied(Collection<ChallengeSpec> challenges) {
         List<ChallengeSpec> now = List.copyOf(challenges);
         workers.events().execute(() -> {
@@ -177,9 +181,9 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Returns the challenges in a spec that the proxy actually serves.
+     * Returns the ACME challenges in {@code spec}, except those that the proxy rejected.
      *
-     * @param problems the parts of the spec that the proxy rejected
+     * @param problems the errors that the proxy reported when it applied {@code spec}
      */
     public static List<ChallengeSpec> answered(ProxySpec spec, List<SpecProblem> problems) {
 
@@ -207,7 +211,10 @@ public final class AcmeService implements Feature {
                 : List.of("certificates are still being fetched from the other load balancers");
     }
 
-    /** Requests an early renewal, or retries a missing certificate without the usual backoff. Blocks briefly. */
+    /**
+     * Handles an operator's request to order a certificate for {@code host} now, instead of at the next scheduled
+     * renewal or retry. Blocks briefly.
+     */
     public RenewalReply renew(String host) throws InterruptedException {
         return workers.call(() -> renewals.request(host));
     }
@@ -285,7 +292,10 @@ public final class AcmeService implements Feature {
         close();
     }
 
-    /** Stops all orders. Another load balancer resumes them, or this one after a restart. Idempotent. */
+    /**
+     * Stops the service and interrupts its certificate orders. Another load balancer can resume them, and so can this
+     * one after a restart. Idempotent.
+     */
     @Override
     public void close() {
         workers.close(orders::close, () -> {

@@ -142,8 +142,8 @@ final class AcmeState {
     }
 
     /**
-     * Stores a certificate unless the host already has a newer one. Storing it also ends any pending order for the
-     * host, whichever load balancer placed the order.
+     * Stores a certificate, unless a newer one is already stored for its host. Any private key kept for an unfinished
+     * order for that host is then no longer needed, and is discarded.
      *
      * @return whether the certificate was stored
      */
@@ -178,9 +178,9 @@ final class AcmeState {
     }
 
     /**
-     * Merges ledger entries from another load balancer.
+     * Merges another load balancer's history of certificate orders into the local one.
      *
-     * @return whether the ledger changed
+     * @return whether the local history changed
      */
     boolean merge(OrderLedger.Part part) {
         boolean changed = ledger.merge(part, now());
@@ -203,7 +203,10 @@ final class AcmeState {
         }
     }
 
-    /** Must be called after each ledger change, so that {@link #saveLedger} writes it. */
+    /**
+     * Marks the order history as modified, so that {@link #saveLedger} writes it to disk. Must be called after each
+     * change.
+     */
     void ledgerChanged() {
         ledgerChanged = true;
     }
@@ -244,9 +247,10 @@ final class AcmeState {
     }
 
     /**
-     * Tests whether the state directory is writable. No order may be placed unless it can be recorded.
+     * Tests the state directory by writing a file to it. Certificates should not be ordered while this fails, because a
+     * restart would lose them.
      *
-     * @return a one-line error message, or empty if the directory is writable
+     * @return a one-line error message, or empty if the directory is writable and no earlier write still needs a retry
      */
     Optional<String> checkWritable() {
         if (write(PROBE, "") && unwritten.isEmpty()) {
@@ -274,7 +278,7 @@ final class AcmeState {
         pendingKeys.keepOnly(wanted.hosts());
     }
 
-    /** Lets another process use the directory. */
+    /** Releases the state directory, so that another process can use it. */
     void close() {
         directory.close();
     }

@@ -15,8 +15,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Provides the event thread, which owns all state and never blocks, and a separate worker for each blocking task.
- * Callers must limit the number of blocking tasks. Events submitted after {@link #close} are dropped. Thread-safe.
+ * The threads of the ACME service. Thread-safe.
+ *
+ * <p>A single <em>event thread</em> owns all state, and must not block. Events submitted after {@link #close} are
+ * dropped. Each slow task, such as a certificate order, gets a thread of its own, so callers must limit how many they
+ * start.
  */
 final class AcmeWorkers {
 
@@ -25,7 +28,10 @@ final class AcmeWorkers {
      */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
-    /** How long running orders are given at shutdown to deliver a certificate that has already been signed. */
+    /**
+     * How long shutdown waits for the threads that run orders, so that a certificate that the CA has just signed is not
+     * lost.
+     */
     private static final Duration HANDOVER = Duration.ofMillis(500);
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
@@ -95,7 +101,10 @@ final class AcmeWorkers {
         private final Worker worker = factory.apply("acme-order");
         private final Instant since;
 
-        /** Set when the task is started or stopped, whichever happens first. */
+        /**
+         * Settles the race between starting and stopping the task. Both set this flag, and the task runs only if
+         * starting sets it first.
+         */
         private final AtomicBoolean dequeued = new AtomicBoolean();
 
         private volatile boolean stopped;

@@ -20,13 +20,14 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The challenges that this load balancer serves, both for its own orders and for its peers. Also tracks which
- * challenges are already being served by the local proxy and by each peer. Not thread-safe.
+ * The ACME challenges that this load balancer must answer. They include those of other load balancers' orders, because
+ * the CA's validation request can arrive at any of them. An order uses this class to wait until its challenge is live
+ * on all load balancers. Not thread-safe.
  */
 final class ActiveChallenges {
     /**
-     * The complete list of active challenges for one load balancer's orders. Each list replaces the previous list from
-     * the same load balancer.
+     * A message in which a load balancer lists all ACME challenges that its peers should answer for it. It replaces
+     * that sender's previous list.
      *
      * @param revision increases with each change
      */
@@ -54,14 +55,14 @@ final class ActiveChallenges {
     private final Map<String, Orphan> orphans = new TreeMap<>();
 
     /**
-     * Futures for the peers that await confirmation of their challenges, keyed by member ID. Each future completes when
-     * the local proxy serves all challenges of that peer.
+     * The confirmations that we still owe to peers, keyed by member ID. A peer sends us its ACME challenges, and its
+     * future completes once our proxy is ready to answer all of them.
      */
     private final Map<String, CompletableFuture<Void>> unconfirmed = new TreeMap<>();
 
     /**
-     * Caches the spec of each challenge, because every call to {@link SharedChallenge#spec} may generate a new
-     * certificate.
+     * Caches each challenge in the form that the proxy needs. Without the cache, {@link SharedChallenge#spec} would
+     * generate a new TLS-ALPN-01 certificate every time.
      */
     private final Map<SharedChallenge, ChallengeSpec> specs = new HashMap<>();
 
@@ -98,7 +99,10 @@ final class ActiveChallenges {
         return new Listing(revision, List.copyOf(own));
     }
 
-    /** Replaces the challenges of another load balancer. The result completes when the proxy serves them. */
+    /**
+     * Stores the ACME challenges that {@code member} wants this load balancer to answer, replacing any older list from
+     * it. The returned future completes when the local proxy is ready to answer them.
+     */
     CompletableFuture<Void> received(String member, Listing challenges) {
         byMember.merge(member, challenges, BinaryOperator.maxBy(Comparator.comparingLong(Listing::revision)));
         CompletableFuture<Void> confirmation = unconfirmed.computeIfAbsent(member, id -> new CompletableFuture<>());
@@ -122,8 +126,8 @@ final class ActiveChallenges {
         Set<SharedChallenge> all = new LinkedHashSet<>(own);
         byMember.values().forEach(challenges -> all.addAll(challenges.challenges()));
         orphans.values().removeIf(orphan -> clock.instant().isAfter(orphan.until()));
-        // Add a departed peer's challenge only if its host has no other challenge, because the proxy accepts only one
-        // TLS-ALPN-01 challenge per host.
+        // Keep answering the challenges of peers that have left the cluster, but skip hosts that have a current
+        // challenge. The proxy accepts only one TLS-ALPN-01 challenge per host.
         Set<String> hosts = all.stream().map(SharedChallenge::host).collect(Collectors.toSet());
         orphans.values().stream()
                 .map(Orphan::challenge)
@@ -147,8 +151,9 @@ final class ActiveChallenges {
     }
 
     /**
-     * Registers a future that completes once all load balancers are serving one of this load balancer's challenges.
+     * Arranges for {@code everywhere} to complete once every load balancer is ready to answer {@code challenge}.
      *
+     * @param since the revision that {@code add} returned for the challenge
      * @param everywhere the future to complete; the caller cancels it when it stops waiting
      */
     void await(SharedChallenge challenge, long since, CompletableFuture<Void> everywhere) {
@@ -156,7 +161,7 @@ final class ActiveChallenges {
         completeWaiting();
     }
 
-    /** Returns a description of the load balancers that are not yet serving a challenge. */
+    /** Names the load balancers that are not yet ready to answer {@code challenge}, for use in an error message. */
     String missing(SharedChallenge challenge, long since) {
         if (!isShown(challenge)) {
             return "this load balancer";
@@ -165,8 +170,8 @@ final class ActiveChallenges {
     }
 
     /**
-     * Completes the futures of challenges that are now served everywhere. Must be called when a load balancer leaves or
-     * starts serving more challenges.
+     * Notifies the local orders and the peers that were waiting for challenges that are now live. Must be called when a
+     * load balancer leaves or starts answering more challenges.
      */
     void completeWaiting() {
         byMember.forEach((member, listing) -> {

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the orders that are due while this load balancer is the leader, and polls the CA for renewal information.
- * Confined to the event thread.
+ * Starts certificate orders when they are due, and asks the CA when each certificate should be renewed. Only one load
+ * balancer of the cluster, the <em>leader</em>, does this work. Confined to the event thread.
  */
 final class CertificateOrders {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateOrders.class);
@@ -41,7 +41,7 @@ final class CertificateOrders {
     /** Orders under way, by host. */
     private final Map<String, AcmeWorkers.BlockingTask> running = new HashMap<>();
 
-    /** When to ask for renewal information again, by host. */
+    /** For each host, when to next ask the CA for its suggested renewal time. */
     private final Map<String, Instant> askAgain = new HashMap<>();
 
     private AcmeWorkers.@Nullable BlockingTask asking;
@@ -114,7 +114,8 @@ final class CertificateOrders {
     }
 
     /**
-     * Stops orders that are stuck in a connection or hook, to make room for other orders. They can be resumed later.
+     * Stops certificate orders that have run too long, for example because a connection or the DNS hook hangs. Only a
+     * few orders may run at once, so stuck ones would hold up the rest. A stopped order can be resumed later.
      */
     private void stopOverdue(Instant now) {
         for (Map.Entry<String, AcmeWorkers.BlockingTask> entry : List.copyOf(running.entrySet())) {
@@ -214,8 +215,8 @@ final class CertificateOrders {
                         Duration.between(certificate.notBefore(), certificate.notAfter()),
                         state.now());
         askAgain.remove(certificate.host());
-        // Send the certificate first, and the ledger entry second. The entry tells the peers not to order for this
-        // host, so they must have the certificate by the time it arrives.
+        // Send the certificate to the peers before telling them that the order succeeded. That news stops them from
+        // ordering for this host, so they should already have the certificate.
         sharing.send(certificate);
         context.saveLedgerOf(certificate.host());
         metrics.orderEnded(AcmeMetrics.ISSUED);
@@ -238,7 +239,10 @@ final class CertificateOrders {
                 state.ledger().nextAttempt(host, state.now()));
     }
 
-    /** Requests renewal information for one certificate that is due for polling. */
+    /**
+     * Asks the CA, in the background, when a certificate should be renewed. Each call asks about at most one
+     * certificate, skipping those that were asked about recently.
+     */
     private void askForRenewalInfo(Instant now) {
         if (asking != null || state.account().isEmpty()) {
             return;

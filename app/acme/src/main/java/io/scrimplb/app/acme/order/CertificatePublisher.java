@@ -33,7 +33,12 @@ final class CertificatePublisher {
         this.settings = settings;
     }
 
-    /** @param hosts the lower-case hosts that applications serve on TLS listeners, each with its owner's rights */
+    /**
+     * Sets the host names that are in use and may therefore need certificates.
+     *
+     * @param hosts the lower-case hosts that applications serve on TLS listeners, each mapped to the permissions of the
+     *     application's owner
+     */
     void held(Map<String, Claims> hosts) {
         stale |= !hosts.equals(held);
         held = hosts;
@@ -59,7 +64,9 @@ final class CertificatePublisher {
         registry.challenges(state.challenges().specs());
     }
 
-    /** Recomputes which certificates are wanted, and publishes all certificates and challenges. */
+    /**
+     * Recomputes which hosts need an automatic certificate, and passes all certificates and challenges to the proxy.
+     */
     void refresh() {
         stale = false;
         Set<String> files = registry.hostsOfValid(CertificateSource.FILE);
@@ -93,12 +100,12 @@ final class CertificatePublisher {
     }
 
     /**
-     * Returns whether a host's ACME certificate should be presented to clients.
+     * Returns whether the proxy should use the ACME certificate stored for {@code host}.
      *
-     * <p>If nothing else covers the host, it always is. If a certificate file or a wildcard certificate covers the host
-     * too, an expired or obsolete ACME certificate is withheld, so that clients get the other one.
+     * <p>A certificate that is valid and still being renewed is always used. Any other is a last resort, used only if
+     * neither a certificate file nor a wildcard certificate covers the host.
      *
-     * @param wanted whether the host's ACME certificate is still being renewed; false means obsolete
+     * @param wanted whether the host's ACME certificate is still being renewed
      * @param files the names in the operator's currently valid certificate files
      * @param valid the hosts that have a currently valid ACME certificate
      */

@@ -31,7 +31,11 @@ import org.slf4j.LoggerFactory;
  * other's challenges. Must be used only on the event thread.
  */
 final class CertificateSharing {
-    /** @param key the sender's {@link SealedBox#publicKey()} */
+    /**
+     * The message with which a load balancer tells a peer that it uses automatic certificates, and from which CA.
+     *
+     * @param key the sender's {@link SealedBox#publicKey()}, with which the peer encrypts secrets for it
+     */
     record Hello(
             String authority,
             String key,
@@ -43,7 +47,10 @@ final class CertificateSharing {
         }
     }
 
-    /** Asks the receiver to fetch a challenge through its public address, see {@link PreflightCheck}. */
+    /**
+     * Asks another load balancer to fetch an HTTP-01 challenge as the CA would, to test that the host name leads to
+     * this cluster. See {@link PreflightCheck}.
+     */
     record CheckRequest(int port, SharedChallenge.Http challenge) {
         /** The receiver builds a URL from these values, so only a host name and a port number are accepted. */
         CheckRequest {
@@ -53,13 +60,18 @@ final class CertificateSharing {
         }
     }
 
-    /** How long all load balancers have to start serving a challenge. */
+    /** How long an order waits for all load balancers to confirm that they are ready to answer its challenge. */
     static final Duration SHOW_TIMEOUT = Duration.ofSeconds(10);
 
-    /** How long another load balancer has to check a host. Its {@link PreflightCheck} has a shorter timeout. */
+    /**
+     * How long to wait for a peer that was asked to test a challenge URL. This exceeds the timeout of the {@link
+     * PreflightCheck} that the peer runs, so that it has time to report a failure.
+     */
     static final Duration CHECK_TIMEOUT = Duration.ofSeconds(12);
 
-    /** Maximum number of concurrent checks for other load balancers. Each check needs a thread. */
+    /**
+     * Maximum number of challenge URLs that this load balancer tests for its peers at once. Each test needs a thread.
+     */
     private static final int MAX_CHECKS = 8;
 
     private static final Codec<Hello> HELLO_CODEC = Codec.of(
@@ -93,7 +105,10 @@ final class CertificateSharing {
     private final ReplicatedTable<CertificateTable.Entry> replicated;
     private final Set<String> otherAuthority = new HashSet<>();
 
-    /** @param onChange runs when certificates, orders, challenges or the awaited load balancers may have changed */
+    /**
+     * @param onChange runs after data has arrived from a peer, such as certificates, order history or challenges, and
+     *     when a synchronization with a peer ends
+     */
     CertificateSharing(
             AcmeState state,
             String authority,
@@ -145,8 +160,8 @@ final class CertificateSharing {
     }
 
     /**
-     * Sends the periodic hello messages that are due. Also stops waiting for challenge confirmations from load
-     * balancers that do not use automatic certificates.
+     * Sends the periodic hello messages that are due. Also rechecks the orders that are waiting for peers to confirm a
+     * challenge, because a peer that never says hello stops counting after a timeout.
      */
     void tick() {
         for (String id : state.members().dueForHello(state.now())) {
@@ -244,7 +259,7 @@ final class CertificateSharing {
                                 new PreflightCheck.Result(result.outcome(), OrderFailure.printable(result.detail()))));
     }
 
-    /** Returns the addresses of this load balancer and all participating peers. */
+    /** Returns the IP addresses of this load balancer and of the peers with which it shares certificates. */
     Set<InetAddress> addresses() {
         Set<InetAddress> all = new HashSet<>(ownAddresses.get());
         all.addAll(state.members().addresses());

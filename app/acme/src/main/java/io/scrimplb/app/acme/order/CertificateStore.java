@@ -34,8 +34,8 @@ final class CertificateStore {
     private static final String WILDCARD = "*";
 
     /**
-     * Replaces the wildcard in file names. This character is valid on every file system and never appears in a host
-     * name.
+     * Stands for the {@code *} of a wildcard host in file names. A plus sign is valid on every file system and never
+     * appears in a host name.
      */
     private static final String WILDCARD_ON_DISK = "+";
 
@@ -59,7 +59,7 @@ final class CertificateStore {
         this(directory, MAX_CERTIFICATES);
     }
 
-    /** @param most the maximum number of certificates to keep; must exceed the number of wanted hosts */
+    /** @param most the maximum number of certificates to keep; must exceed the number of hosts that need one */
     CertificateStore(StateDirectory directory, int most) {
         this.directory = directory;
         this.most = most;

@@ -33,7 +33,7 @@ final class CertificateTable implements TableStorage<CertificateTable.Entry> {
      * certificate for that host. The receiver should have one by then.
      */
     enum Kind {
-        /** The part of the ledger that applies to all hosts. */
+        /** The part of the order history that is not about a single host, such as the times of recent orders. */
         LEDGER,
         ACCOUNT,
         CERTIFICATE,
@@ -41,8 +41,11 @@ final class CertificateTable implements TableStorage<CertificateTable.Entry> {
     }
 
     /**
-     * @param host empty for the ledger and the account
-     * @param text the content. It is empty until the entry is {@linkplain #export exported}, which keeps comparisons cheap
+     * One item that load balancers replicate, such as a certificate.
+     *
+     * @param host the host name; empty for the kinds {@code LEDGER} and {@code ACCOUNT}
+     * @param text the content. It is filled in only when the entry is {@linkplain #export exported} to a peer, because
+     *     finding out which entries differ needs only their versions
      */
     record Entry(Kind kind, String host, long version, String text) {
         String key() {

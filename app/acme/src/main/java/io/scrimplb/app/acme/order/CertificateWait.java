@@ -51,11 +51,11 @@ final class CertificateWait {
     }
 
     /**
-     * Records a change in cluster membership. The wait then continues until the change has been processed ({@link
-     * #viewHandled}) or the timeout expires.
+     * Records a change in cluster membership. A new peer may bring certificates, so until {@link #viewHandled} is
+     * called, only the timeout can end the wait.
      *
-     * <p>No certificates can arrive while this load balancer is alone. The timeout therefore restarts when it joins the
-     * cluster. Unless {@code shorten()} was called, it also restarts when the first peer appears.
+     * <p>The timeout restarts when this load balancer joins the cluster, because no certificates could arrive before
+     * then. For the same reason, it restarts when the first peer appears, unless {@code shorten()} was called.
      */
     synchronized void viewChanged(boolean hasAnother) {
         if (!joined || (hasAnother && !metAnother && !shortened)) {
@@ -66,12 +66,19 @@ final class CertificateWait {
         unhandledViews++;
     }
 
-    /** Records that a view change has been processed and {@link #awaiting} has been updated for it. */
+    /**
+     * Records that the caller has finished processing a change in cluster membership. Call {@link #awaiting} first, to
+     * say whether certificates are expected from any new peer.
+     */
     synchronized void viewHandled() {
         unhandledViews--;
     }
 
-    /** @param anyone whether another load balancer may still send certificates */
+    /**
+     * Records whether certificates are still expected from other load balancers.
+     *
+     * @param anyone true if at least one may still send some
+     */
     synchronized void awaiting(boolean anyone) {
         awaiting = anyone;
     }

@@ -32,7 +32,10 @@ final class DnsHook implements DnsSolver {
         this.longest = longest;
     }
 
-    /** Passes the name to the program unchanged. The program must follow any CNAME itself. */
+    /**
+     * Prepares the hook program's calls for the TXT record at {@code name}. If that name is a CNAME, it is not resolved
+     * here; the program must follow it.
+     */
     @Override
     public Proof prepare(String name, String value, Predicate<String> permitted) {
         return new Proof() {

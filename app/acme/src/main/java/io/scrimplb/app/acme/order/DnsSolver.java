@@ -6,10 +6,12 @@ import java.util.function.Predicate;
 /** Creates and removes the TXT records of DNS-01 (RFC 8555, 8.4). Blocks. Thread-safe. */
 interface DnsSolver {
     /**
-     * Determines where a record must be created, without changing anything.
+     * Works out where the TXT record for a challenge belongs, and returns a handle for creating it. Changes nothing in
+     * DNS yet.
      *
      * @param name a name such as {@code _acme-challenge.example.com}
-     * @param permitted tests whether the record may be created at the target of a CNAME
+     * @param permitted if {@code name} is a CNAME, decides whether the record may be created at the name that it points
+     *     to
      * @throws IOException with a one-line message that contains no secrets
      */
     Proof prepare(String name, String value, Predicate<String> permitted) throws IOException;

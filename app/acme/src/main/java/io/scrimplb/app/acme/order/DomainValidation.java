@@ -67,7 +67,12 @@ final class DomainValidation {
         };
     }
 
-    /** @param resumed whether an earlier attempt has worked on the same order */
+    /**
+     * Sets up a challenge for the host and waits until the CA has validated it.
+     *
+     * @param resumed whether this continues an earlier attempt at the same order, which may have left a DNS record
+     *     behind
+     */
     void run(Authorization authorization, boolean resumed) throws AcmeException, OrderFailure, InterruptedException {
         authorization.fetch();
         if (resumed && type == AcmeConfig.Challenge.DNS_01 && authorization.getStatus() != Status.PENDING) {
@@ -171,8 +176,8 @@ final class DomainValidation {
     }
 
     /**
-     * Returns whether an application's owner may have a TXT record created at {@code name}. The name must be a domain
-     * that the owner's token allows, optionally prefixed with {@code _acme-challenge.}.
+     * Returns whether a challenge TXT record may be created at {@code name} on behalf of an application. Apart from an
+     * optional {@code _acme-challenge} prefix, the name must be one of the domains that {@code rights} allows.
      */
     static boolean mayWrite(Claims rights, String name) {
         String domain = name.startsWith(RECORD) ? name.substring(RECORD.length()) : name;

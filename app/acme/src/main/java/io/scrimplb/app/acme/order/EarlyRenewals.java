@@ -18,7 +18,10 @@ final class EarlyRenewals {
      */
     static final Duration LEAST_AGE = Duration.ofDays(2);
 
-    /** For short-lived certificates, the minimum age is the lifetime divided by this number. */
+    /**
+     * An operator may renew a certificate once a third of its lifetime has passed, even if it is younger than {@code
+     * LEAST_AGE}. This matters for short-lived certificates.
+     */
     private static final int AGE_PART = 3;
 
     private final AcmeState state;

@@ -67,8 +67,9 @@ record HostRecord(
     /**
      * Returns the timestamp for the next version of this record, normally {@code now}.
      *
-     * <p>A peer whose clock is ahead may have set {@code updated} to a time in the near future. The result is then just
-     * after {@code updated}. Merging keeps the later record, so the old version would otherwise replace the new one.
+     * <p>The new version needs a later timestamp than this one, or it would lose when load balancers merge their
+     * records. So if a peer with a fast clock has set {@code updated} to the near future, the result is one millisecond
+     * after that.
      */
     private Instant nextUpdate(Instant now) {
         return now.isAfter(updated) || updated.isAfter(now.plus(OrderLedger.FUTURE)) ? now : updated.plusMillis(1);
@@ -134,10 +135,10 @@ record HostRecord(
     }
 
     /**
-     * Returns the record after an operator has requested a certificate. The backoff is shortened, but a retry time set
-     * by the CA still applies.
+     * Returns a copy that reflects an operator's request to order the certificate now. Our own retry delay is cut
+     * short, but a delay imposed by the CA still applies.
      *
-     * @param rest the minimum time between the last update and the next attempt
+     * @param rest what the retry delay is shortened to, measured from this record's last update
      */
     HostRecord requested(Duration rest, Instant now) {
         Instant earliest = updated.plus(rest).isAfter(now) ? updated.plus(rest) : now;

@@ -53,7 +53,6 @@ final class IssuedCertificate {
         this.chain = List.copyOf(chain);
         this.key = key;
         try {
-            // Computed once because it is needed often.
             this.fingerprint = JdkCrypto.sha256(chain.get(0).getEncoded());
         } catch (CertificateEncodingException e) {
             throw new IllegalStateException("cannot encode a parsed certificate", e);

@@ -94,7 +94,10 @@ final class OrderContext {
         });
     }
 
-    /** Saves the ledger and sends a host's entry to the peers. Must be called on the event thread. */
+    /**
+     * Saves the order history to disk, and sends the part about {@code host} to the other load balancers. Must be
+     * called on the event thread.
+     */
     void saveLedgerOf(String host) {
         state.ledgerChanged();
         state.saveLedger();
@@ -140,8 +143,8 @@ final class OrderContext {
     }
 
     /**
-     * Returns the permissions of whoever owns the application that serves the host, or empty if no application serves
-     * the host any longer.
+     * Returns the permissions, such as the allowed domains, of the application that serves {@code host}. Returns empty
+     * if no application serves it any longer.
      */
     Optional<Claims> rights(String host) throws InterruptedException {
         return workers.call(() -> publisher.rights(host));
@@ -152,7 +155,10 @@ final class OrderContext {
         return workers.call(sharing::addresses);
     }
 
-    /** Fetches a challenge through its public address, using another load balancer if one is available. */
+    /**
+     * Fetches an HTTP-01 challenge as the CA would, to test that the host name leads to this cluster. If other load
+     * balancers share our certificates, one of them makes the request.
+     */
     PreflightCheck.Result fetch(SharedChallenge.Http challenge) throws InterruptedException {
         int port = settings.httpPort();
         List<String> others =

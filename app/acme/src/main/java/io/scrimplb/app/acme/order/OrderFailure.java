@@ -32,8 +32,8 @@ final class OrderFailure extends Exception {
     private static final String NO_ACCOUNT = "accountDoesNotExist";
 
     /**
-     * Matches acme4j's message for an error response without a problem document, such as from a proxy in front of the
-     * CA.
+     * Matches acme4j's exception message for a bare HTTP 429 or 5xx response, meaning one without ACME error details. A
+     * proxy in front of the CA may send such a response.
      */
     private static final Pattern UNAVAILABLE = Pattern.compile("HTTP (429|5[0-9]{2})");
 
@@ -63,12 +63,18 @@ final class OrderFailure extends Exception {
         this.resumable = resumable;
     }
 
-    /** Creates a local failure that affects one host. Any existing order can be resumed. */
+    /**
+     * Creates a failure that does not count toward the CA's rate limits, such as a wrong DNS record. It delays only
+     * this host, and the next attempt can resume the same order.
+     */
     static OrderFailure local(String reason) {
         return new OrderFailure(Kind.LOCAL, printable(reason), null, false, true);
     }
 
-    /** Creates a CA failure that affects one host and ends its order. */
+    /**
+     * Creates a failure for a rejection by the CA. It delays only this host, and the next attempt must start a new
+     * order.
+     */
     static OrderFailure authority(String reason) {
         return new OrderFailure(Kind.AUTHORITY, printable(reason), null, false, false);
     }
@@ -103,7 +109,7 @@ final class OrderFailure extends Exception {
         return new OrderFailure(kind, reason, time, forAllHosts, resumable);
     }
 
-    /** Returns a copy that is marked as affecting all hosts. */
+    /** Returns a copy of this failure that pauses the orders for all hosts, as is needed when the CA is down. */
     OrderFailure forAllHosts() {
         return new OrderFailure(kind, reason, notBefore, true, resumable);
     }

@@ -38,7 +38,10 @@ final class OrderLedger {
 
     private static final Duration LONGEST_AUTHORITY_PAUSE = Duration.ofHours(3);
 
-    /** Upper bound on the global backoff, including jitter and some clock skew. */
+    /**
+     * The longest plausible pause of all orders: the maximum retry delay, plus an hour for jitter and clock skew. A
+     * pause that ends later than this was recorded with a wrong clock, and is ignored.
+     */
     private static final Duration LONGEST_PAUSE_FOR_ALL = LONGEST_AUTHORITY_PAUSE.plusHours(1);
 
     /**
@@ -56,8 +59,8 @@ final class OrderLedger {
     private static final Duration REQUESTED_PAUSE = Duration.ofMinutes(1);
 
     /**
-     * After a successful order, orders for the same host are paused for at most this long. The pause prevents an
-     * endless series of orders if each new certificate is already due for renewal.
+     * Upper limit for the pause between a successful order and the next order for the same host. Without a pause, a
+     * certificate that is already due for renewal when it is issued would be reordered endlessly.
      */
     private static final Duration LONGEST_REST = Duration.ofDays(1);
 
@@ -77,13 +80,13 @@ final class OrderLedger {
     private static final int MAX_COUNT = 1_000_000;
 
     /**
-     * Ledger entries that apply to all hosts. Immutable.
+     * The part of the order history that affects all hosts. Immutable.
      *
-     * @param notBefore the earliest time for the next order, set when the CA is unreachable or rejects all orders
-     * @param streak the number of consecutive failures of this kind
-     * @param refusals how many of those failures came from the CA
-     * @param lostAccounts the {@link AcmeAccount#shortName short names} of accounts that the CA no longer knows, oldest
-     *     first. They prevent peers from reintroducing such an account
+     * @param notBefore all orders are paused until this time, for example because the CA is unreachable
+     * @param streak the number of consecutive failures that caused such a pause
+     * @param refusals how many of those failures were rejections by the CA
+     * @param lostAccounts the {@link AcmeAccount#shortName IDs} of accounts that the CA no longer knows, oldest first.
+     *     They are remembered so that such an account is not accepted again from a peer
      */
     record AllHosts(
             @JsonProperty("all-not-before") Instant notBefore,
@@ -115,7 +118,10 @@ final class OrderLedger {
             return new AllHosts(until, streak + 1, refused, lostAccounts);
         }
 
-        /** Resets the global backoff because the CA is processing orders again. */
+        /**
+         * Returns a copy with the failure counts reset, so that the next CA outage starts with the shortest retry
+         * delay.
+         */
         AllHosts recovered() {
             return streak == 0 ? this : new AllHosts(notBefore, 0, 0, lostAccounts);
         }
@@ -149,10 +155,11 @@ final class OrderLedger {
     }
 
     /**
-     * A ledger, or a part of one, as it is stored and sent. In JSON, times are milliseconds since 1970.
+     * All or part of the order history, in the form that is saved to disk and sent to peers. In JSON, times are
+     * milliseconds since 1970.
      *
-     * @param orders when orders were made
-     * @param hosts records by host name
+     * @param orders the times of recent orders, which count toward the CA's rate limit
+     * @param hosts the history of each host, by host name
      */
     record Part(
             @JsonUnwrapped AllHosts all,
@@ -167,8 +174,8 @@ final class OrderLedger {
         }
 
         /**
-         * Parses a ledger part, skipping invalid host names and records. {@link OrderLedger#merge} limits the number of
-         * hosts and orders.
+         * Parses order history from a file or a peer, skipping invalid host names and records. Its size is not checked
+         * here; {@link OrderLedger#merge} limits it.
          */
         static Part fromJson(JsonNode json) {
             Part part = BINDING.fromTree(json, Part.class);
@@ -192,7 +199,10 @@ final class OrderLedger {
         return part(hosts);
     }
 
-    /** Returns a ledger part with the given host records and all global entries. */
+    /**
+     * Packages {@code records} for saving or sending, together with the data that affects all hosts, such as the times
+     * of recent orders.
+     */
     Part part(Map<String, HostRecord> records) {
         return new Part(all, List.copyOf(orders), new TreeMap<>(records));
     }
@@ -227,8 +237,8 @@ final class OrderLedger {
     }
 
     /**
-     * Returns when the global backoff ends. An impossibly late time is ignored, because it was recorded with a wrong
-     * clock.
+     * Returns the time until which orders for all hosts are paused. A time too far in the future must have come from a
+     * wrong clock, and is treated as no pause.
      */
     private Instant pauseForAll(Instant now) {
         return all.notBefore().isAfter(now.plus(LONGEST_PAUSE_FOR_ALL)) ? Instant.EPOCH : all.notBefore();
@@ -251,7 +261,11 @@ final class OrderLedger {
         hosts.put(host, host(host).ordered(orderUrl, now));
     }
 
-    /** @param chance a random number in [0, 1), used for jitter */
+    /**
+     * Records a failed order and schedules the next attempt.
+     *
+     * @param chance a random number in [0, 1), used for jitter
+     */
     void failed(String host, OrderFailure failure, Instant now, double chance) {
         HostRecord before = host(host);
         Instant next = now.plus(pause(failure.kind(), before.streak(), before.refusals(), chance));
@@ -264,8 +278,8 @@ final class OrderLedger {
         if (!failure.isForAllHosts()) {
             all = all.recovered();
         } else if (!pauseForAll(now).isAfter(now)) {
-            // Pause the orders for all hosts. If the CA gave a retry time, use it only to shorten the pause, because a
-            // long delay may be meant for this host alone.
+            // Pause the orders for all hosts, using our own backoff. The CA's Retry-After time may shorten this pause
+            // but never extends it, because a long delay may be meant only for the host that failed.
             Instant until = now.plus(pause(failure.kind(), all.streak(), all.refusals(), chance));
             Instant asked = failure.notBefore().orElse(until);
             all = all.paused(failure.kind(), asked.isBefore(until) && asked.isAfter(now) ? asked : until);
@@ -273,8 +287,9 @@ final class OrderLedger {
     }
 
     /**
-     * @param lifetime the new certificate's lifetime. No order is placed for the host for a tenth of this time, up to
-     *     one day
+     * Records that a certificate was issued, and blocks further orders for {@code host} for a while.
+     *
+     * @param lifetime the new certificate's lifetime. Orders are blocked for a tenth of it, but at most for one day
      */
     void succeeded(String host, Duration lifetime, Instant now) {
         Duration tenth = lifetime.dividedBy(10);
@@ -282,7 +297,10 @@ final class OrderLedger {
         all = all.recovered();
     }
 
-    /** Records the CA's suggested renewal window, unless an operator's renewal request is still pending. */
+    /**
+     * Records when the CA suggests renewing the host's certificate. The suggestion is ignored if an operator has asked
+     * for an immediate renewal, because it would overwrite that request.
+     */
     void suggested(String host, RenewalSchedule.Window window, Instant now) {
         if (host(host).window().filter(RenewalSchedule.Window::isRequested).isEmpty()) {
             hosts.put(host, host(host).suggested(window, now));

@@ -45,7 +45,7 @@ final class PreflightCheck {
     }
 
     /**
-     * The result of fetching a challenge through its public address.
+     * The result of fetching a challenge URL as the CA would.
      *
      * @param detail a one-line explanation for the operator
      */
@@ -137,11 +137,12 @@ final class PreflightCheck {
     }
 
     /**
-     * Checks whether the result of fetching the challenge indicates that an order would fail.
+     * Decides whether to hold back a certificate order, given the {@code result} of our own test request for the
+     * challenge URL.
      *
      * @param resolved all addresses of the host
      * @param own the addresses of all load balancers
-     * @return the reason, or empty if the order may succeed
+     * @return why the CA's validation would fail, or empty if it may succeed
      */
     static Optional<String> objection(
             String host, Result result, Collection<InetAddress> resolved, Set<InetAddress> own) {
@@ -161,8 +162,8 @@ final class PreflightCheck {
     }
 
     /**
-     * Returns whether the host may be behind a CDN or proxy, judging by its DNS addresses. If even one of them belongs
-     * to a load balancer, the result is false.
+     * Returns whether a host's DNS addresses ({@code resolved}) could be those of a CDN or proxy in front of the
+     * cluster. That is ruled out if any of them is a load balancer's address ({@code own}).
      */
     static boolean mayBeProxied(Collection<InetAddress> resolved, Set<InetAddress> own) {
         // Require the first address to be clearly outside the cluster. The caller goes on to test the proxy with an

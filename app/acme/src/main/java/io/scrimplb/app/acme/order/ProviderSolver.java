@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Solves DNS-01 through {@code acme.dns}. */
+/** Creates the TXT records for DNS-01 challenges at the DNS provider configured in {@code acme.dns}. */
 record ProviderSolver(ChallengeDns dns) implements DnsSolver {
     private static final Logger LOG = LoggerFactory.getLogger(ProviderSolver.class);
 

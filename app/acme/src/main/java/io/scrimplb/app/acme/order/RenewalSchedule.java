@@ -48,7 +48,10 @@ final class RenewalSchedule {
      */
     private static final double SPREAD = 1 / 30.0;
 
-    /** The final fraction of the lifetime that is reserved for retries, regardless of the CA's suggestion. */
+    /**
+     * Renewal starts at the latest when this fraction of a certificate's lifetime is left, even if the CA suggests a
+     * later time. This leaves time for retries.
+     */
     private static final double RESERVE = 1 / 6.0;
 
     private RenewalSchedule() {}
@@ -77,10 +80,11 @@ final class RenewalSchedule {
     }
 
     /**
-     * Returns when to renew a certificate, which is within the CA's suggested window or else shortly after two thirds
-     * of its lifetime.
+     * Returns when to renew a certificate. If the CA has suggested a window, the time normally lies within it.
+     * Otherwise, it is shortly after two thirds of the certificate's lifetime.
      *
-     * @param chance a number in [0, 1) that is constant for a given certificate
+     * @param chance a number in [0, 1) that picks the exact time, to spread out renewals; constant for a given
+     *     certificate
      */
     static Instant renewalTime(Instant notBefore, Instant notAfter, Optional<Window> suggested, double chance) {
         Duration lifetime = Duration.between(notBefore, notAfter);

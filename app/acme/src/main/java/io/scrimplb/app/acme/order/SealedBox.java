@@ -54,8 +54,10 @@ final class SealedBox {
     }
 
     /**
-     * @param context associated data that identifies the text, such as a certificate's host. The same value must be
-     *     passed to {@link #open}
+     * Encrypts {@code text} so that only the owner of the public key {@code reader} can decrypt it.
+     *
+     * @param context a label that says what the text is, such as a certificate's host. Decryption fails unless the same
+     *     label is passed to {@link #open}
      */
     static String seal(PublicKey reader, String context, String text) {
         try {
@@ -72,7 +74,12 @@ final class SealedBox {
         }
     }
 
-    /** @throws GeneralSecurityException if the text was sealed for another reader or context, or was changed */
+    /**
+     * Decrypts text that was encrypted with this object's public key.
+     *
+     * @throws GeneralSecurityException if the text was encrypted with another key or {@code context}, or was tampered
+     *     with
+     */
     String open(String context, String sealed) throws GeneralSecurityException {
         byte[] bytes;
         try {

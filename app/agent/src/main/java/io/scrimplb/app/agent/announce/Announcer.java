@@ -52,8 +52,9 @@ public final class Announcer implements Feature, MembershipEvents {
         /**
          * Sends an announcement to the load balancers.
          *
-         * @param located the variant to send to a load balancer on this machine. If an application does not listen on
-         *     its default address, this variant includes the actual address
+         * @param located the same announcement with more exact addresses, for a load balancer on this machine. It
+         *     includes the address of each application that was found listening somewhere other than its default
+         *     address
          */
         void announce(Announcement announcement, Announcement located);
 
@@ -75,7 +76,10 @@ public final class Announcer implements Feature, MembershipEvents {
     private final Worker hostLoad = Worker.named("host-load");
     private final ApplicationProbe probe;
 
-    /** Addresses of the applications that do not listen on their default address, keyed by application identity. */
+    /**
+     * The actual address of each endpoint that was found listening somewhere other than its default address. The keys
+     * are endpoint identities, such as {@code blog/8081}.
+     */
     private Map<String, InetAddress> unusual = Map.of();
 
     /** The file or container that defines each application, by name. */
@@ -145,7 +149,10 @@ public final class Announcer implements Feature, MembershipEvents {
                 .toList();
     }
 
-    /** Returns the endpoint definitions provided by the sources, keyed by application name. */
+    /**
+     * Returns the endpoints of each application, keyed by application name, as the user defined them. Changes made by
+     * deploys are not included.
+     */
     public Map<String, List<ApplicationDefinition>> defined() {
         return offered.defined();
     }
@@ -166,7 +173,9 @@ public final class Announcer implements Feature, MembershipEvents {
         return false;
     }
 
-    /** Returns the problems that the sources report for an application. */
+    /**
+     * Returns the errors and warnings about an application's definition, such as a host name that cannot be resolved.
+     */
     List<String> problems(String application) {
         return offered.problems().stream()
                 .filter(problem -> problem.argument(Problem.APPLICATION).equals(application))
@@ -183,8 +192,8 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /**
-     * Waits for the probe to find the applications' addresses, and returns the applications that did not respond. The
-     * wait is limited, so an unresponsive address cannot hold up the caller.
+     * Waits until the applications' ports have been probed, and returns the applications that did not respond. Gives up
+     * and returns an empty set after {@code PROBE_SECONDS}, so that a slow probe cannot hold up the caller.
      */
     public Set<Application> awaitProbe() {
         return announcement().applications().isEmpty()
@@ -195,7 +204,11 @@ public final class Announcer implements Feature, MembershipEvents {
                         .join();
     }
 
-    /** @param listener called after each announcement; must not block */
+    /**
+     * Sets a listener that runs after the applications have been announced.
+     *
+     * @param listener must not block
+     */
     synchronized void onAnnounced(Runnable listener) {
         announced = listener;
     }
@@ -277,7 +290,10 @@ public final class Announcer implements Feature, MembershipEvents {
         listenAt(places);
     }
 
-    /** Records the addresses on which the given endpoints listen. Other endpoints keep their recorded addresses. */
+    /**
+     * Records where the endpoints in {@code places} were found listening. If that changes an address to which a load
+     * balancer connects directly, the announcement is sent again.
+     */
     synchronized void listenAt(Map<Application, InetSocketAddress> places) {
         Map<String, InetAddress> next = new HashMap<>(unusual);
         next.keySet()

@@ -53,8 +53,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApplicationChanges implements MembershipEvents {
     /**
-     * How long to wait for a load balancer to check a proposed change, and how long to wait afterwards until the
-     * changed application is served. The timeout is long enough for a newly started backend to join the cluster first.
+     * How long to keep asking the load balancers one question, such as whether an application is served yet. It is long
+     * enough for a backend that has just started to join the cluster.
      */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -74,22 +74,25 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * A preview of what {@link #remove} would do. Not every removal edits a file: it may only unblock URL paths that
-     * have been blocked since a protected application disappeared.
+     * A preview of what {@link #remove} would do.
      *
-     * @param letsIn see {@link Placement#letsIn}
+     * <p>A removal does not always edit a file. When an application with access filters disappears, the load balancers
+     * block its URL paths. Removing that application later only lifts the block.
+     *
+     * @param letsIn whether the removal lets endpoints serve that are now excluded for having different filters; see
+     *     {@link Placement#letsIn}
      * @param change the edit that removes the application from its file; empty if no file changes
      */
     public record Removal(Effects effects, boolean letsIn, Optional<Change> change) {}
 
     /**
-     * An unsaved change to an application file.
+     * A change to an application file that has not been saved yet.
      *
      * @param name the application that the user named; the file may also define other applications
      * @param before the current file, whose text is empty if the application is new
-     * @param after the new file, which has a different path if the application moves to the private directory
-     * @param setsTarget whether the user specified a target, which overrides an earlier deploy even if the file does
-     *     not change
+     * @param after the new file. Its path differs if the file moves into this process's state directory
+     * @param setsTarget whether the user gave a target, such as a port. That target replaces any set by {@code scrimp
+     *     deploy}, even if the file stays the same
      */
     public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
         /** Returns the first endpoint of each new or modified application. */
@@ -102,7 +105,9 @@ public final class ApplicationChanges implements MembershipEvents {
                     .toList();
         }
 
-        /** Returns the directory and socket targets that this change adds or whose options it modifies. */
+        /**
+         * Returns the directories and Unix sockets that this change starts serving, or serves with different options.
+         */
         List<LocalTarget> newLocalTargets() {
             return after.applications().stream()
                     .filter(one -> before.endpoints(one.name()).stream()
@@ -196,12 +201,12 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Like {@link #file}, but for a caller that will read or replace the entire text.
+     * Like {@link #file}, but for an API client that will read or replace the file's entire text.
      *
-     * <p>A file that cannot be parsed might be an unrelated file that contains secrets. It is returned only to callers
-     * on the Unix socket.
+     * <p>A file that cannot be parsed might not be an application file at all, and could contain secrets. Only a client
+     * on the admin API's Unix socket may see it.
      *
-     * @param atSocket whether the caller is connected through the Unix socket
+     * @param atSocket whether the client is connected through that socket
      */
     public Optional<ApplicationFile> fileToEdit(String name, boolean atSocket) throws RefusedException {
         Optional<ApplicationFile> found = file(name);
@@ -244,9 +249,8 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             ApplicationFile before = valid(present.get(), name);
             ApplicationFile after = before.with(flag, settings);
-            // Application files in the private directory may serve any local path, regardless of allowed-dirs. Do not
-            // move the file there if this edit keeps an existing directory or socket path, or that path would escape
-            // the check.
+            // Application files in the private directory are exempt from allowed-dirs. So do not move a file there
+            // while it still names a directory or socket from before this edit: that path would no longer be checked.
             boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
             return checked(new Change(
                     name, before, mayMove ? files.directories().privateIfNecessary(after, name) : after, setsTarget));
@@ -257,7 +261,10 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    /** Returns whether the endpoint's directory or socket path remains in its file after {@code flag} is applied. */
+    /**
+     * Returns whether {@code endpoint} still uses one of its current directory or socket paths after {@code flag} is
+     * applied. A new target replaces the served path, but not the php-fpm socket.
+     */
     private static boolean keepsPath(ApplicationDefinition endpoint, ApplicationFlag flag) {
         return endpoint.local()
                 .filter(target -> flag.target().isEmpty()
@@ -512,8 +519,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns a preview of {@link #remove}. Returns empty if there is neither an application of this name to delete,
-     * nor a URL path of it to unblock at the load balancers.
+     * Returns what {@link #remove} would do, or empty if there is nothing to remove. Even an application that is
+     * already gone may have left blocked URL paths at the load balancers.
      */
     public synchronized Optional<Removal> previewRemoval(String name) throws RefusedException {
         Optional<ApplicationFile> home = files.directories().find(name);
@@ -523,9 +530,9 @@ public final class ApplicationChanges implements MembershipEvents {
             if (canAskAbout(name)) {
                 Placement answer =
                         ask(Inquiry.Question.REMOVING, Application.named(name).closed(0));
-                // Leave the files alone if the removal affects only the load balancers. For example, the status output
-                // tells users to run 'scrimp remove' to admit endpoints that the load balancers have excluded. Those
-                // users want to keep the application.
+                // 'scrimp remove' has two uses that delete no definition: unblocking the paths of an application that
+                // is already gone, and admitting endpoints that were excluded for having different filters. Leave the
+                // files alone in both cases.
                 if (!answer.takesAway().isEmpty() && (definition.isEmpty() || answer.letsIn())) {
                     return Optional.of(new Removal(effects(answer), answer.letsIn(), Optional.empty()));
                 }
@@ -569,9 +576,8 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             Effects effects = effects(ask(Inquiry.Question.REMOVING, definition));
             if (!isServed(definition)) {
-                // Ask for confirmation before deleting a definition that is not being served. The user may only have
-                // wanted the load balancers to accept it, because the status output recommends 'scrimp remove' for that
-                // too.
+                // Ask before deleting a definition that is not being served. The user may not mean to delete it,
+                // because 'scrimp remove' is also the command for making load balancers accept an excluded definition.
                 String warning = name + " has a definition in " + file.path()
                         + " that is not currently in effect, and that definition would be deleted";
                 return new Effects(List.of(warning), List.of(), true).and(effects);
@@ -598,8 +604,9 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns whether a load balancer can be queried about this name. Backends cannot query the qualified name of a
-     * tenant's application.
+     * Returns whether this process can ask a load balancer about the named application. There must be one in the
+     * cluster. Also, a backend cannot send names such as {@code blog@blog.example.com}, which load balancers give to
+     * tenants' applications.
      */
     private boolean canAskAbout(String name) {
         return cluster.get()
@@ -614,8 +621,9 @@ public final class ApplicationChanges implements MembershipEvents {
     /**
      * Performs a removal returned by {@link #previewRemoval}.
      *
-     * <p>When a protected application disappears, the load balancers normally block its URL paths. This method asks
-     * them to lift that block.
+     * <p>When an application with access filters disappears, the load balancers block its URL paths, so that requests
+     * do not fall through to an unprotected application. This removal is deliberate, so they are asked to lift the
+     * block.
      *
      * @return one-line notes for the user about paths that may still be blocked
      */

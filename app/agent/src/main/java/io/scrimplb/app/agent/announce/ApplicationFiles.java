@@ -30,10 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds and saves the files that define this process's applications.
+ * Finds and saves the files that define this process's applications. Thread-safe.
  *
- * <p>This class also supplies the applications in the private directory (see {@link ApplicationDirectories}). That
- * directory is optional. Only the process that has locked the state directory reads it. Thread-safe.
+ * <p>A file is either in {@code application-config-dir} or in an optional private directory inside the state directory
+ * (see {@link ApplicationDirectories}). This class is also the application source for the private directory, and locks
+ * the state directory before reading it.
  */
 final class ApplicationFiles implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);
@@ -105,9 +106,9 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /**
-     * Passes the current contents and any startup errors to the consumer.
+     * Passes the applications and problems of this source to the consumer, together with any errors from starting it.
      *
-     * @param fresh the new contents of the private directory, or null if they are unchanged
+     * @param fresh the result of rereading the directory, or null to repeat the previous result
      */
     private void report(@Nullable Contents fresh) {
         // Lock on 'worker', not on 'this', to avoid a deadlock. The directory watcher's thread calls this method, and
@@ -130,9 +131,8 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /**
-     * Migrates the legacy {@code applications.json} by writing an application file for each of its entries. An entry is
-     * skipped if an existing file already defines the application. A file that has never been valid does not count as a
-     * definition.
+     * Converts the legacy {@code applications.json} into one file per application, and then deletes it. Applications
+     * that have already been loaded from another file are skipped.
      */
     private void convertFormerList(SavedStates files) throws IOException {
         files.hold();
@@ -165,8 +165,8 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /**
-     * Returns whether {@code origin} is the application's file in the common or private directory. Performs no file
-     * I/O.
+     * Returns whether {@code origin} is the application file that defines {@code name}, as opposed to a flag, a
+     * container or the main configuration file. Performs no file I/O.
      */
     boolean defines(String name, ValueOrigin origin) {
         return common.flatMap(source -> source.origin(name))
@@ -174,7 +174,10 @@ final class ApplicationFiles implements ApplicationSource {
                 .equals(Optional.of(origin));
     }
 
-    /** Saves a file in which an application has changed. When this returns, the sources have reported the change. */
+    /**
+     * Saves {@code file} and rereads its directory at once, so that this process uses the new definition of {@code
+     * application} by the time this method returns.
+     */
     synchronized void save(ApplicationFile file, String application) throws IOException {
         Optional<DirectoryApplications> home =
                 common.filter(source -> source.directory().equals(file.directory()));

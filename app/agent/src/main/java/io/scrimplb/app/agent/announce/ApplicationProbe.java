@@ -29,7 +29,10 @@ final class ApplicationProbe implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ApplicationProbe.class);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Interval between probes of an application that may start listening on any of several addresses. */
+    /**
+     * How often to look again for an application that has several possible addresses, in case it has started listening
+     * or has moved.
+     */
     private static final Duration REPEAT = Duration.ofSeconds(1);
 
     private final Function<Application, List<InetSocketAddress>> addresses;
@@ -42,9 +45,11 @@ final class ApplicationProbe implements AutoCloseable {
     private Worker.Scheduled repetition = Worker.Scheduled.NONE;
 
     /**
-     * @param addresses returns the candidate addresses of an application, in the order in which to try them
-     * @param located receives the address of each application, which is the address that last responded or else the
-     *     first candidate
+     * Creates the probe.
+     *
+     * @param addresses returns the addresses on which an application might listen, in the order in which to try them
+     * @param located receives the address at which each application last responded. For one that has never responded,
+     *     it receives the first address tried
      */
     ApplicationProbe(
             Function<Application, List<InetSocketAddress>> addresses,
@@ -63,7 +68,8 @@ final class ApplicationProbe implements AutoCloseable {
     void check(List<Application> applications, boolean follow) {
         worker.execute(() -> {
             repetition.cancel();
-            // Keep the known addresses, so that an application that is restarting does not lose its address.
+            // Forget only the applications that were removed. The others keep their last known address, in case they
+            // are restarting and miss this probe.
             places.keySet().retainAll(applications);
             search(applications, applications, follow, true);
         });
@@ -118,7 +124,10 @@ final class ApplicationProbe implements AutoCloseable {
         return application.name() + "@" + addresses.apply(application);
     }
 
-    /** Tries the application's candidate addresses, and returns whether its address is now known. */
+    /**
+     * Searches for the address on which the application listens. Returns false if the search must be repeated later,
+     * because there are several possible addresses and none responded.
+     */
     private boolean locate(Application application) {
         List<InetSocketAddress> tried = addresses.apply(application);
         if (application.endpoint() != null && tried.size() == 1) {

@@ -17,8 +17,8 @@ public interface ApplicationSource extends AutoCloseable {
      * <p>An application that is missing from the list counts as deliberately removed. After a read error, a source must
      * therefore repeat its previous list and add a problem.
      *
-     * @param applications includes a {@linkplain ApplicationDefinition#closed placeholder} for each definition that
-     *     cannot be used
+     * @param applications the definitions. An invalid one is represented by a {@linkplain ApplicationDefinition#closed
+     *     placeholder}, which keeps its requests from reaching another application
      */
     record Contents(List<ApplicationDefinition> applications, List<Problem> problems) {
         public static final Contents EMPTY = new Contents(List.of(), List.of());
@@ -53,7 +53,10 @@ public interface ApplicationSource extends AutoCloseable {
         return Optional.empty();
     }
 
-    /** Returns whether this source reads a container engine that does not answer. May be called on any thread. */
+    /**
+     * Returns true if this source gets its applications from Docker or Podman and currently cannot reach that engine.
+     * May be called on any thread.
+     */
     default boolean hasEngineOutage() {
         return false;
     }

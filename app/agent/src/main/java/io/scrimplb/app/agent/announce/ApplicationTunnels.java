@@ -50,8 +50,8 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
         context.addListener(this);
         context.addProblems(() -> tunnels.isEmpty() ? List.of() : applications.problems());
         context.addProblems(() -> tunnels.isEmpty() ? List.of() : tunnels.get().problems());
-        // Unless tunnels are off, a backend is ready only once a tunnel is open. Auto mode needs one too: it may switch
-        // to direct connections later, but its first requests use the tunnel.
+        // A backend that uses tunnels is not ready until one is open. This includes auto mode, in which the first
+        // requests use a tunnel even if later ones connect directly.
         context.addReadinessCheck(() -> role == Role.BACKEND && mode != TunnelMode.OFF && count() == 0
                 ? List.of("no tunnel is open")
                 : List.of());
@@ -69,7 +69,10 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
         tunnels = cluster.get().tunnels().map(port -> OutboundTunnels.ofBackend(port, applications));
     }
 
-    /** Records whether this process currently has any applications, and updates the tunnels accordingly. */
+    /**
+     * Records whether this process has any applications. A load balancer keeps tunnels to its peers only while it has
+     * some.
+     */
     synchronized void offers(boolean any) {
         if (any != offering) {
             offering = any;
@@ -115,17 +118,18 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
     }
 
     /**
-     * Stops accepting new requests and waits for the requests in flight.
+     * Stops accepting new requests through the tunnels, and waits up to {@code limit} for those in flight. A very short
+     * limit is raised to a few seconds.
      *
-     * @return whether the requests finished within the limit, which is raised to a minimum of a few seconds
+     * @return whether all requests finished in time
      */
     public boolean drain(Duration limit) {
         return tunnels.map(own -> own.drain(limit)).orElse(true);
     }
 
     /**
-     * Stops following cluster changes. Existing tunnels keep carrying requests until the successor process has opened
-     * its own.
+     * Stops reacting to cluster changes, because a new process is replacing this one. The open tunnels keep carrying
+     * requests until the new process has its own.
      */
     @Override
     public synchronized void release() {

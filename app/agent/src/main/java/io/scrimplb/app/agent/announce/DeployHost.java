@@ -22,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Gives the deploy and sleep logic access to the announcement, condition reports and health checks of this process.
- * Thread-safe.
+ * Lets the code that deploys applications and stops idle ones act on this process: change what is announced, ask load
+ * balancers to queue requests, and run health checks. Thread-safe.
  */
 record DeployHost(
         OfferedApplications offered, Announcer announcer, ApplicationAddresses addresses, LocalApplications local)
@@ -92,7 +92,8 @@ record DeployHost(
     }
 
     /**
-     * Checks the addresses in order and, as requests do, uses the first address that does not refuse the connection.
+     * Runs a health check against the first address in {@code places} that does not refuse the connection. Real
+     * requests choose among the addresses in the same way.
      */
     private CompletableFuture<CheckResult> check(Application endpoint, List<InetSocketAddress> places, boolean strict) {
         return announcer.checks().checkOnce(endpoint, places.get(0), strict).thenCompose(result -> {

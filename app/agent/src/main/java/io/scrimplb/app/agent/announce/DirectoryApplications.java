@@ -22,20 +22,18 @@ import java.util.stream.Collectors;
 /**
  * Provides the applications defined in a directory such as {@code application-config-dir}. Thread-safe.
  *
- * <p>An application that disappears is kept for a grace period, in case its file is being rewritten or renamed. It is
- * kept longer if any file gets a new error during that period, because its definition may have moved into that file.
+ * <p>An application that disappears is kept briefly, in case its file is being rewritten or renamed. If a new error
+ * appears in any file meanwhile, the definition may have moved into that broken file. The application is then kept
+ * until the error is fixed.
  */
 final class DirectoryApplications implements ApplicationSource {
     /**
-     * How long an application is kept after it disappears from the directory. The application may have moved to an
-     * invalid file, and the directory watcher must have enough time to report that file.
+     * How long an application is still served after it disappears from the directory. This gives the directory watcher
+     * time to notice if the definition has only moved to another file, even an invalid one.
      */
     static final Duration GRACE = Duration.ofMillis(800);
 
-    /**
-     * Maximum number of problems reported for one invalid file. Up to this limit, each application in the file gets its
-     * own problem.
-     */
+    /** An invalid file is reported once for each application that it used to define, but at most this many times. */
     private static final int MAX_OUTDATED = 5;
 
     /** An application that has disappeared from the directory. */

@@ -68,8 +68,8 @@ public final class HostedApplications {
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
                 new ApplicationTunnels(role, tunnel, () -> audience.membership().orElseThrow(), addresses, metrics);
-        // Directories and Unix sockets are served on extra ports. A load balancer's machine is public, so keep these
-        // ports on loopback if the other load balancers can reach them through tunnels.
+        // This process opens a port for each directory or Unix socket that it serves. A load balancer faces the
+        // internet, so it binds those ports to loopback unless tunnels are off.
         this.local = new LocalApplications(
                 this::admits, role == Role.BACKEND ? onlyTunnels : tunnel != TunnelMode.OFF, state, directories);
         addresses.ownPorts(port -> local.ports().contains(port));
@@ -178,8 +178,8 @@ public final class HostedApplications {
     }
 
     /**
-     * Returns whether to accept a connection to a served directory or socket. It must come from a health check or from
-     * a load balancer, either directly or through a tunnel.
+     * Returns whether to accept a connection to a port on which this process serves a directory or Unix socket. Only
+     * load balancers and health checks may connect, because anyone else would bypass the application's access filters.
      */
     private boolean admits(InetSocketAddress from, InetSocketAddress to) {
         if (audience.hasDialled(from, to)

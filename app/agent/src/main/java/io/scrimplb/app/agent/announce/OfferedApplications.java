@@ -49,7 +49,10 @@ final class OfferedApplications {
     private final Problems problems = new Problems();
 
     private Predicate<String> isFlag = application -> false;
-    /** Maps each application, including skipped applications, to the name of its source. */
+    /**
+     * The name of the source that defines each application, keyed by application name. Includes applications that are
+     * not announced because of an error.
+     */
     private Map<String, String> origins = Map.of();
 
     private Overlay overlay = Overlay.NONE;
@@ -61,10 +64,16 @@ final class OfferedApplications {
      */
     private volatile Map<String, List<ApplicationDefinition>> defined = Map.of();
 
-    /** All endpoints, keyed by {@link #place}. Includes the endpoints that a deploy keeps out of the announcement. */
+    /**
+     * All endpoints, keyed by {@link #place}. Some may not be announced, such as the new target of a deploy that has
+     * yet to pass its health check.
+     */
     private volatile Map<String, Application> endpoints = Map.of();
 
-    /** The routes of the definitions that cannot be used. */
+    /**
+     * One placeholder for each invalid or conflicting definition. It makes the load balancers block that definition's
+     * routes.
+     */
     private List<Application> closed = List.of();
 
     private boolean complete = true;
@@ -92,8 +101,8 @@ final class OfferedApplications {
     }
 
     /**
-     * Returns the placeholders for unusable definitions, which are announced in addition to {@link #current}. See
-     * {@link Application#closed}.
+     * Returns one placeholder for each invalid or conflicting definition, to be announced along with {@link #current}.
+     * Load balancers block a placeholder's routes; see {@link Application#closed}.
      */
     synchronized List<Application> closed() {
         return closed;
@@ -110,10 +119,9 @@ final class OfferedApplications {
     }
 
     /**
-     * Applies overrides to the application definitions. The overrides come from deploys and from putting applications
-     * to sleep.
+     * Replaces the overrides that apply on top of the definitions, such as a new port set by a deploy.
      *
-     * @return whether the announcement has changed, or any endpoint that the overrides hide has changed
+     * @return whether the announcement or any unannounced endpoint has changed
      */
     synchronized boolean use(Overlay next) {
         if (next.equals(overlay)) {
@@ -133,7 +141,11 @@ final class OfferedApplications {
         isFlag = names;
     }
 
-    /** @param listener runs when {@link #defined} has changed; must not block */
+    /**
+     * Sets a listener for changes to the definitions.
+     *
+     * @param listener runs when {@link #defined} has changed; must not block
+     */
     synchronized void onDefinitions(Runnable listener) {
         definitionsChanged = listener;
     }
@@ -142,14 +154,17 @@ final class OfferedApplications {
         return defined;
     }
 
-    /** Returns all endpoints, including those that a deploy keeps out of the announcement. */
+    /**
+     * Returns all endpoints, even unannounced ones, such as the old target of a deploy that is still finishing its
+     * requests.
+     */
     Collection<Application> reachable() {
         return endpoints.values();
     }
 
     /**
-     * Returns the endpoint with the same application name and target as {@code endpoint}, whether or not it is
-     * currently announced.
+     * Returns the actual IP address and port for an endpoint definition, which may give only a host name or a
+     * directory. Also finds endpoints that are not announced.
      */
     Optional<Application> resolved(ApplicationDefinition endpoint) {
         return Optional.ofNullable(endpoints.get(place(endpoint)));
@@ -164,7 +179,11 @@ final class OfferedApplications {
         return Optional.ofNullable(origins.get(application));
     }
 
-    /** @param changed called when the announcement changes because a host name resolves to a different address */
+    /**
+     * Starts updating the announcement whenever an endpoint's host name resolves to a new address.
+     *
+     * @param changed called after each such update
+     */
     void followHosts(Runnable changed) {
         hosts.onChange(() -> {
             if (merge()) {

@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnProblems implements Feature, MembershipEvents {
     /**
-     * Kinds of problems that are not sent to the load balancers. They notice link problems themselves, and a drain is
-     * intentional.
+     * Kinds of problems that are not worth sending to the load balancers. They notice a bad connection ("link")
+     * themselves, and a drain is intentional.
      */
     private static final Set<String> NOT_SENT = Set.of("link", "drain");
 
     /**
-     * The interval, counted in periodic checks, for collecting the problems of all features. It applies only while
-     * nothing is wrong and nothing has changed.
+     * While all is well and nothing changes, problems are collected only once per this many periodic checks, to save
+     * CPU time.
      */
     private static final int CALM_CHECKS = 5;
 

@@ -35,7 +35,11 @@ final class WatchedHosts implements AutoCloseable {
         this.worker = worker;
     }
 
-    /** @param listener called when a lookup result changes, with no lock held */
+    /**
+     * Sets a listener for changed lookup results.
+     *
+     * @param listener called with no lock held
+     */
     void onChange(Runnable listener) {
         changed = listener;
     }
@@ -86,7 +90,7 @@ final class WatchedHosts implements AutoCloseable {
         return IpLiteral.parse(host).or(() -> Optional.ofNullable(addresses.get(host)));
     }
 
-    /** Whether the last lookup has failed. */
+    /** Returns whether the latest DNS lookup of {@code host} failed. */
     boolean isUnknown(String host) {
         return unknown.contains(host);
     }

@@ -45,8 +45,10 @@ public final class DrainResources {
     }
 
     /**
-     * @param control supplies the drain control. It is empty on a load balancer without applications, in which case the
-     *     responses explain how to drain a backend
+     * Creates the drain and undrain resources.
+     *
+     * @param control supplies the object that drains this machine's applications, or empty on a load balancer that
+     *     hosts none. The API then responds with 404 and explains how to drain a backend
      */
     public static List<Resource> of(Supplier<Optional<DrainControl>> control) {
         DrainResources resources = new DrainResources(control);

@@ -24,8 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code /api/v1/local-applications}: adds, changes and removes applications on this machine. These operations can
- * publish any port of the machine, so a cluster token is not sufficient to authorize them. Thread-safe.
+ * {@code /api/v1/local-applications}: adds, changes and removes applications on this machine. Thread-safe.
+ *
+ * <p>A change can expose any local port to the internet. The caller must therefore have rights over this particular
+ * process; a cluster-wide API token is not enough.
  */
 public final class LocalApplicationResources {
     public static final String PATH = "/api/v1/local-applications";
@@ -72,10 +74,17 @@ public final class LocalApplicationResources {
      */
     public record AddRequest(String application, Optional<ObjectNode> settings, Optional<String> revision) {}
 
-    /** Replaces the text of an application's file. {@code revision} is as in {@link AddRequest}. */
+    /**
+     * A request to replace the text of an application's file. If {@code revision} is present, the request is rejected
+     * unless the file still has that revision.
+     */
     public record EditRequest(String text, Optional<String> revision) {}
 
-    /** @param replaces the application's previous target and routes, if they have changed */
+    /**
+     * The response to a request that added or changed an application.
+     *
+     * @param replaces the application's previous target and routes, if they have changed
+     */
     public record Added(
             Optional<String> replaces,
             @JsonUnwrapped Confirmation.Report effects,
@@ -86,8 +95,8 @@ public final class LocalApplicationResources {
     /**
      * The response to a removal request.
      *
-     * @param letIn true if the request did not remove the application. Instead, it made the load balancers accept the
-     *     application's previously excluded endpoints
+     * @param letIn true if no definition was deleted, and the request only admitted endpoints that the load balancers
+     *     had excluded for having different filters
      */
     public record Removed(
             String message, boolean letIn, @JsonUnwrapped Confirmation.Report effects, List<String> notes) {}

@@ -85,9 +85,10 @@ final class AddOptions {
     }
 
     /**
-     * Returns the keys that the options change, each with its complete new value. May ask for passwords.
+     * Translates the command-line options into application settings. Returns only the top-level keys that change, each
+     * with its complete new value. May prompt for passwords.
      *
-     * @param present the keys that the application has now; a missing node if it is new
+     * @param present the application's current settings; a missing node for a new application
      * @throws CommandFailure if an option is malformed, or does not fit the application
      */
     ObjectNode settings(ApplicationFlag flag, JsonNode present) throws IOException {
@@ -157,8 +158,8 @@ final class AddOptions {
     }
 
     /**
-     * Returns the first filter that has the given kind, satisfies {@code matches} and has no {@code when} condition. If
-     * there is none, inserts an empty entry into {@code filters} and returns that entry.
+     * Returns the entry of {@code filters} that an option should update, inserting an empty one if necessary. An
+     * existing entry is reused if it is of the given kind, satisfies {@code matches} and has no {@code when} condition.
      */
     private static ObjectNode filter(ArrayNode filters, String kind, Predicate<JsonNode> matches) {
         return filters.valueStream()
@@ -169,8 +170,8 @@ final class AddOptions {
     }
 
     /**
-     * Returns the index at which to insert a new filter. It goes after all filters that precede its kind in {@code
-     * FILTER_ORDER}. If possible, it also goes before the filters that follow its kind.
+     * Returns the index at which to insert a new filter, following {@code FILTER_ORDER}. For example, {@code auth}
+     * always goes after every {@code allow}, and if possible before {@code headers}.
      */
     private static int position(ArrayNode filters, String kind) {
         int rank = FILTER_ORDER.indexOf(kind);

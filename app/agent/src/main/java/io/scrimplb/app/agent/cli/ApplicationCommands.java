@@ -180,12 +180,16 @@ public record ApplicationCommands(CommandContext context) {
         context.hint("It is defined in " + added.definedIn());
     }
 
-    /** @param refused the prefix of the error message if the change fails */
+    /**
+     * An admin API request that changes an application.
+     *
+     * @param refused the start of the error message if it fails, such as "blog was not added: "
+     */
     private record Change(String method, String path, String body, String refused) {}
 
     /**
-     * Sends a change request. An unconfirmed change is first sent as a dry run. If the dry run shows that an
-     * application would lose a domain, a path or access protection, the user is asked to confirm.
+     * Sends a change to the process. Unless {@code confirmed} is true, a dry run comes first. If it shows that an
+     * application would lose a domain, a path or access protection, the user is asked whether to go on.
      */
     private AdminClient.Reply change(AdminClient process, Change change, boolean confirmed) throws IOException {
         if (confirmed) {

@@ -18,15 +18,15 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Polls a deploy until it finishes, displaying its progress and running the user's restart command. Each poll renews
- * the deploy's lease.
+ * The CLI's side of a deploy: polls the server until the deploy has finished, prints its progress and runs the user's
+ * restart command. The polls also tell the server that the CLI is still alive.
  */
 final class DeploySession {
     private static final long POLL_MILLIS = 40;
 
     /**
-     * Timeout for a poll of the deploy's status, and the maximum time to retry failed connections. Waiting longer is
-     * pointless, because the server abandons a deploy that has not been polled for this long.
+     * How long the server may fail to respond before the CLI gives up. Waiting longer is pointless, because by then the
+     * server has abandoned the deploy for lack of polls.
      */
     private static final Duration SILENCE = Duration.ofSeconds(15);
 
@@ -119,8 +119,8 @@ final class DeploySession {
         if (running.exitValue() != ExitCode.OK) {
             context.err().println("scrimp: " + command.get(0) + " exited with " + running.exitValue());
         } else if (is(DeployStatus.State.WORKING)) {
-            // Wait for the deploy's result. The server has already continued without the restart command, because this
-            // CLI stopped polling for too long (after Ctrl-Z, for example).
+            // The server stopped waiting for the restart command, because this CLI did not poll for too long (after
+            // Ctrl-Z, for example). Wait to see how the deploy ends.
             awaitChange("alive");
         }
         return running.exitValue();

@@ -136,8 +136,9 @@ public record DrainCommand(CommandContext context) {
     }
 
     /**
-     * Returns the local process to drain, preferring the backend over the load balancer. Returns empty if the
-     * application must be drained on a remote backend through the local load balancer.
+     * Returns the process on this machine whose applications should be drained, preferring a backend to a load
+     * balancer. Returns empty if the named application is not hosted here, but a local load balancer can drain it
+     * remotely.
      */
     private static Optional<AdminClient> localProcess(LoadedConfig loaded, Optional<String> name) {
         ProcessSearch backends = ProcessSearch.of(loaded, Role.BACKEND);
@@ -193,7 +194,10 @@ public record DrainCommand(CommandContext context) {
         return members.iterator().next();
     }
 
-    /** Returns the number of streams that are still open. */
+    /**
+     * Polls the backend until the load balancers report no requests in flight, and fails after {@code limit}. Returns
+     * the number of WebSockets and other streams still open, which are waited for only if {@code withStreams} is true.
+     */
     private static int awaitDrained(
             AdminClient backend, Progress first, Optional<String> name, Duration limit, boolean withStreams)
             throws InterruptedException {

@@ -43,8 +43,8 @@ public record MaintenanceCommand(CommandContext context) {
             boolean on = state.get().orElseThrow().equals("on");
             ProcessApi balancer = context.loadBalancer(flags);
             String document = "/api/v1/config/applications/" + ProcessApi.encoded(name);
-            // Fail if the application does not exist, unless the user is turning off a maintenance setting that is
-            // still stored for it.
+            // Check that the application exists. There is one exception: a maintenance setting left over from a removed
+            // application can still be turned off.
             if (on || balancer.find(document).isEmpty()) {
                 balancer.application(name);
             }

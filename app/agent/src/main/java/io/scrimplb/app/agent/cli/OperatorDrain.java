@@ -68,8 +68,8 @@ final class OperatorDrain {
     /** Name of the machine, which stays the same when the backend restarts. */
     private final String host;
     /**
-     * The name used in the shared configuration. It identifies either the machine or one of several backends on that
-     * machine.
+     * The name under which the drain is saved in the shared configuration. This is the machine's name, unless the user
+     * chose one of several backends on that machine.
      */
     private final String target;
 
@@ -152,7 +152,8 @@ final class OperatorDrain {
 
     private JsonNode applyToAll(boolean undo) {
         if (undo) {
-            // Also undo any drains of individual applications or backends on the target.
+            // Undo narrower drains too: the user may have drained single applications or backend processes of this
+            // machine.
             for (Application each : applications().applications()) {
                 String name = each.name();
                 if (isDrained(each)) {
@@ -205,7 +206,7 @@ final class OperatorDrain {
         return loadBalancer.get(ProcessApi.APPLICATIONS, Applications.class);
     }
 
-    /** Returns the endpoints to drain, as all load balancers see them. */
+    /** Returns the endpoints in {@code answer} that this drain applies to. */
     private List<Endpoint> endpoints(Applications answer) {
         return answer.applications().stream()
                 .filter(each -> application.isEmpty() || application.get().equals(each.name()))

@@ -84,8 +84,8 @@ public final class DockerSchema implements ConfigSection {
     }
 
     /**
-     * Converts the command-line flags to settings. {@code --docker} overrides the file's {@code labels} key only if it
-     * names a label format other than Scrimp LB's own.
+     * Converts {@code --docker} and {@code --no-docker} to settings. A plain {@code --docker} keeps the {@code labels}
+     * setting of the configuration file, whereas naming a format such as {@code traefik} overrides it.
      */
     @Override
     public Optional<Mapping> fromFlags(Overrides flags) {

@@ -27,12 +27,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param applications the applications that the labels define; empty if there are any problems
  * @param problems the reasons why the container is not served
- * @param closed the names and routes of the container's applications, as far as they can be parsed. If there are
- *     problems, the load balancers block these routes
- * @param service an identifier shared by all replicas of a Compose service, or by successive containers with the same
- *     name
- * @param joins whether the container is assigned to an application by its routes instead of by name. If true, the
- *     container becomes an endpoint of an existing application that has the same routes and also has this flag set
+ * @param closed the names and routes of those applications, as far as they can be parsed. If there are problems, the
+ *     load balancers block these routes
+ * @param service "project/service" for a Compose container, otherwise the container's name
+ * @param joins whether to group this container with others by routes instead of by name. Containers that have this flag
+ *     and the same routes form one application
  */
 record ContainerLabels(
         List<Labelled> applications,
@@ -41,10 +40,11 @@ record ContainerLabels(
         String service,
         boolean joins) {
     /**
-     * An application on one port of the container.
+     * An application that the labels define on one port of the container.
      *
-     * @param replaced the definition to use while the application's last container is being replaced
-     * @param settings the settings of {@code config}, as parsed by a load balancer with no configured defaults
+     * @param replaced like {@code config}, but by default lets requests queue for longer. It is used in the gap between
+     *     an old container stopping and its replacement starting
+     * @param settings the settings of {@code config}, parsed with the built-in defaults
      */
     record Labelled(ApplicationDefinition config, ApplicationDefinition replaced, ApplicationSettings settings) {
         Labelled(ApplicationDefinition config, ApplicationDefinition replaced) {
@@ -127,8 +127,8 @@ record ContainerLabels(
             }
             closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
         });
-        // Decide whether this container joins an existing application that has the same routes. Containers configured
-        // with VIRTUAL_HOST do so by default, to match the behavior of nginx-proxy.
+        // Containers without a scrimp.name label are grouped into applications by their routes. Compose containers are
+        // grouped by service instead, unless they use VIRTUAL_HOST and so expect the behavior of nginx-proxy.
         boolean joins = !own.containsKey(NAME)
                 && ((translated && virtualHost) || !container.labels().containsKey(COMPOSE + "service"));
         return new ContainerLabels(
@@ -139,7 +139,7 @@ record ContainerLabels(
                 joins);
     }
 
-    /** Returns true if the container's labels do not request that it be served. */
+    /** Returns true if the container can be ignored: its labels define no application and have no errors. */
     boolean isEmpty() {
         return applications.isEmpty() && problems.isEmpty();
     }
@@ -179,8 +179,8 @@ record ContainerLabels(
         if (!has(labels, PORT)) {
             labels.put("port", exposed.stream().findFirst().orElse(1).toString());
         }
-        // Turn always-reuse off by default. Containers are stopped without being drained first, so an idle connection
-        // may close just as it is reused for a request.
+        // By default, turn off always-reuse, which sends any request over a pooled connection. Containers stop without
+        // warning, so such a connection may close just as the request is sent.
         if (labels.getOrDefault("protocol", "http").equalsIgnoreCase("http")) {
             labels.putIfAbsent("always-reuse", "false");
         }

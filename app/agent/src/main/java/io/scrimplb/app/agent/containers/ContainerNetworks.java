@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * Determines the addresses at which this process can reach a container's port.
  *
  * @param interfaces the local addresses of this process, each mapped to its network
- * @param isolated whether the engine's networks are hidden from its host, as with a rootless engine or Docker Desktop.
- *     The host may then have unrelated networks with the same addresses
- * @param tunnels whether this process has tunnels. Without them, a load balancer on another machine can only reach
- *     published ports
+ * @param isolated true if container addresses cannot be reached from the host, as with a rootless engine or Docker
+ *     Desktop. On the host, the same addresses may belong to an unrelated network
+ * @param tunnels whether load balancers can connect through a tunnel to this process. If not, those on other machines
+ *     can reach only published ports
  */
 record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isolated, boolean tunnels) {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
@@ -35,9 +35,11 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
     /**
      * An address at which a container's port may be reachable.
      *
-     * @param plain whether it is announced as a port of the backend, without a host address
-     * @param network see {@link NamedEndpoint}
-     * @param forwarded whether it is a published port
+     * @param plain true to announce only the port number, so that load balancers use the backend's own address
+     * @param network the container network in which the address is valid, or null if it is not tied to one; see {@link
+     *     NamedEndpoint}
+     * @param forwarded whether this is a host port that the engine forwards to the container, as with {@code docker run
+     *     -p}
      */
     record Way(
             InetSocketAddress address,
@@ -107,7 +109,8 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 ways.add(new Way(new InetSocketAddress(loopback, bound.getPort()), !tunnels, null, true));
             }
         }
-        // Without tunnels, use only addresses that every load balancer can reach, if there are any.
+        // Without a tunnel, a load balancer on another machine cannot reach loopback or container-network addresses.
+        // Leave those out, unless nothing else remains.
         List<Way> everywhere = ways.stream()
                 .filter(way -> way.plain()
                         || (way.network() == null && !way.address().getAddress().isLoopbackAddress()))

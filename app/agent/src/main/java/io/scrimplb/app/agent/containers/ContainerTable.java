@@ -65,14 +65,17 @@ final class ContainerTable {
     /** How long a container may take to pass its own health check before a problem is reported. */
     static final Duration SLOW = Duration.ofSeconds(60);
 
-    /** Identifies a container port during a single run of the container. */
+    /**
+     * A port of a container. It includes the container's start time, so the same port after a restart is a different
+     * value.
+     */
     record Port(Container container, int number, boolean udp) {}
 
     /**
      * The applications and problems to announce.
      *
-     * @param containers the IDs of each application's containers, whether running or not. If some of an application's
-     *     containers are allowed to sleep, only these containers are listed
+     * @param containers the IDs of each application's containers, running or not. They are used to stop and start an
+     *     idle application, so if only some have {@code sleep-after}, only those are listed
      */
     record Result(
             List<ApplicationDefinition> applications, List<Problem> problems, Map<String, List<String>> containers) {
@@ -90,7 +93,7 @@ final class ContainerTable {
         /** When the container received a stop signal, or null if it has not. */
         private @Nullable Instant signalled;
 
-        /** Whether an event has made the stored container state stale. */
+        /** Whether the container has exited or been paused since it was last inspected. */
         private boolean outdated;
 
         private final Map<Integer, Way> ways = new HashMap<>();
@@ -140,30 +143,30 @@ final class ContainerTable {
         private boolean joins;
 
         /**
-         * The Compose service or standalone container that owns the application. Null as long as all containers that
-         * name the application have invalid labels.
+         * The Compose service or standalone container that this application name belongs to, normally the first one to
+         * use it. Null until a container with valid labels does so.
          */
         private @Nullable String owner;
 
-        /** When the service that owns the application last had a container. */
+        /** When a container of {@code owner} was last seen, whether running or stopped. */
         private Instant ownerSeen = Instant.EPOCH;
 
-        /** Creation time of the container that supplied {@link #latest}. */
+        /** When the container whose labels are stored in {@link #latest} was created. */
         private Instant ownerCreated = Instant.EPOCH;
 
         /**
-         * When the service that owns the application last had a container that was ready for requests. Initially the
-         * time at which the application was first seen.
+         * When a container of {@code owner} was last ready for requests. If none has been, when the application was
+         * first seen.
          */
         private Instant ownerReady;
 
         /**
-         * The last container of another service that served the application in place of its owner, or null if there has
-         * been none.
+         * The container that most recently served this application as a substitute for the containers of {@code owner},
+         * or null if none has.
          */
         private @Nullable Candidate standIn;
 
-        /** Ordered from oldest to newest. */
+        /** The containers whose labels define this application, oldest first. */
         private List<Candidate> candidates = new ArrayList<>();
 
         private Instant lastSeen = Instant.EPOCH;
@@ -177,15 +180,15 @@ final class ContainerTable {
         }
 
         /**
-         * Returns whether {@code other}, a container of a different service, may take over this application. The rules
-         * stop a leftover container from exposing a protected application. One of these must hold:
+         * Returns whether the container {@code other} may take this application over from its owner, the Compose
+         * service or container that has it now. A forgotten old container must not be able to remove a password or
+         * other access filter, so one of these must hold:
          *
          * <ul>
-         * <li>The current owner has no access protection.
-         * <li>{@code other} was created after the owner was last ready.
-         * <li>{@code other} covers all of the owner's routes and has the same filters.
-         * <li>{@code other} covers those routes, has its own access protection, and is newer than the owner's
-         * container.
+         * <li>The owner has no access filters.
+         * <li>{@code other} was created after the owner was last ready, so it is a deliberate replacement.
+         * <li>{@code other} has all of the owner's routes and the same filters.
+         * <li>{@code other} has all of those routes, has access filters of its own, and is the newer container.
          * </ul>
          */
         boolean mayBeReplacedBy(Candidate other) {
@@ -202,10 +205,11 @@ final class ContainerTable {
         }
 
         /**
-         * Returns the service that has permanently taken over the application from its owner, if any.
+         * Returns the service name of the substitute container, {@code standIn}, if it must keep serving even after the
+         * original container recovers.
          *
-         * <p>Once the load balancers see a newer container with different access protection, they stop sending requests
-         * to older ones. A takeover by such a container therefore cannot be reversed.
+         * <p>This is so if the substitute is newer and has different access filters. Once load balancers have seen such
+         * a container, they send no requests to older ones.
          */
         Optional<String> newerProtection() {
             return Optional.ofNullable(standIn)
@@ -220,8 +224,8 @@ final class ContainerTable {
         }
 
         /**
-         * Returns whether the service that owns the application has any container. Containers that receive no requests
-         * also count, such as those with an invalid label or those replaced by another service.
+         * Returns whether any container of {@code owner} still exists, even one that is stopped or has an invalid
+         * label.
          */
         boolean hasContainerOfOwner() {
             return Stream.concat(entries.stream(), candidates.stream().map(Candidate::entry))
@@ -463,7 +467,8 @@ final class ContainerTable {
                                     .application()
                                     .hasRoutesOf(inForce.config().application()))) {
                 known.entries.add(candidate.entry());
-                // Put the newest container first, because the first endpoint's settings apply.
+                // Insert at the front, so that the newest container ends up first. An application takes its settings
+                // from its first endpoint.
                 candidate.way().ifPresent(way -> known.endpoints.add(0, endpoint(name, candidate, way)));
             } else if (candidate.entry().isUp()) {
                 boolean tooOld = !known.mayBeReplacedBy(candidate)
@@ -480,8 +485,9 @@ final class ContainerTable {
     }
 
     /**
-     * Guesses which container served the application while its owning service was down, before this process began
-     * watching. Picks the newest ready container of another service that started before the owner's container.
+     * Guesses whether a substitute container was serving the application before this process started. A container is a
+     * likely substitute if it is ready, does not belong to {@code known.owner}, and has been running for longer than
+     * the owner's container. Returns the newest such container.
      */
     private static Optional<Candidate> earlierStandIn(Known known) {
         return newestOf(known.owner, known)
@@ -496,10 +502,12 @@ final class ContainerTable {
     }
 
     /**
-     * Returns the service whose containers should receive the application's requests. This is normally the service that
-     * owns the application. Another service that covers all of the owner's routes is chosen in two cases: the owner is
-     * neither ready nor asleep, or the other service has already taken over with {@linkplain Known#newerProtection a
-     * newer container and different access protection}.
+     * Returns the Compose service or standalone container that should get the application's requests. This is normally
+     * {@code known.owner}.
+     *
+     * <p>While the owner has no ready container, another service that has all its routes may substitute for it, unless
+     * the application is configured to stop when idle. The substitute gives way when the owner recovers, unless it has
+     * {@linkplain Known#newerProtection newer access filters}.
      */
     private static @Nullable String servingService(Known known) {
         ApplicationDefinition wanted = known.latest.config();
@@ -526,8 +534,8 @@ final class ContainerTable {
     }
 
     /**
-     * Returns the newest ready container that a service has for the application, or the service's newest container if
-     * none is ready.
+     * Returns the newest ready container of {@code service} in the application {@code known}. If none is ready, returns
+     * the newest one regardless.
      */
     private static Optional<Candidate> newestOf(@Nullable String service, Known known) {
         return known.candidates.stream()
@@ -543,9 +551,9 @@ final class ContainerTable {
     }
 
     /**
-     * Returns the name of the application that a container belongs to. A container started with {@code docker run}
-     * joins an existing application with the same routes. Its name is no guide, because it usually differs from that of
-     * the container it replaces.
+     * Returns the name of the application that a container belongs to. A container started with {@code docker run} is
+     * matched to an existing application by its routes, because a replacement usually has a new name, such as {@code
+     * blog-2} after {@code blog-1}.
      */
     private String nameFor(Entry entry, ApplicationDefinition config) {
         return applications.entrySet().stream()
@@ -574,10 +582,10 @@ final class ContainerTable {
     }
 
     /**
-     * Returns a copy of {@code idle} without the routes that other applications now serve. Requests on the remaining
-     * routes stay blocked. Returns empty if no routes remain.
+     * Removes from {@code idle} the routes that running containers of other applications now serve, so that a stopped
+     * application does not block them. Returns empty if no routes remain.
      *
-     * @param idle an application without endpoints
+     * @param idle an application that has no ready container
      */
     private Optional<ApplicationDefinition> unclaimed(ApplicationDefinition idle) {
         Application left = idle.application();
@@ -623,7 +631,10 @@ final class ContainerTable {
                 .withCreated(created);
     }
 
-    /** Reports the newest container of an application if all its containers have been stopped for longer than a restart takes. */
+    /**
+     * Returns a problem if all of an application's containers have been stopped for too long to be merely restarting.
+     * The problem names the newest container.
+     */
     private static Optional<Problem> stopped(String name, Known known, Instant now) {
         Entry newest = null;
         for (Entry entry : known.entries) {

@@ -43,8 +43,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the containers of an engine. An event normally just triggers an inspection of the container, but a container
- * that is stopping is withdrawn immediately. While the engine is unreachable, the last known state is kept.
+ * Watches Docker or Podman, and reports the applications that its containers define.
+ *
+ * <p>When the engine sends an event about a container, this class fetches that container's current state. A container
+ * that is stopping is taken out of service without waiting for the response. While the engine is unreachable, the last
+ * known state is kept.
  *
  * <p>Thread-safe. The state is confined to a worker thread, which never blocks on the engine.
  */
@@ -163,8 +166,8 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Returns the alphabetically first application that shares a container with the given application. Usually this is
-     * the application itself.
+     * Returns the alphabetically first of the applications that run in the containers of {@code application}.
+     * Applications that share a container can only be stopped and started together, and this name identifies the group.
      */
     public String firstApplicationWithContainersOf(String application) {
         List<String> own = containersOf(application);
@@ -183,7 +186,7 @@ public final class ContainerWatcher implements AutoCloseable {
         });
     }
 
-    /** Returns whether the engine does not answer, so that the known containers may be out of date. */
+    /** Returns true while Docker or Podman cannot be reached. The list of containers may then be out of date. */
     public boolean hasEngineOutage() {
         return outage.isPresent();
     }
@@ -449,8 +452,8 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Returns the first UDP address that the kernel's socket table does not show as closed. A port published on the
-     * host always qualifies, because the container engine may forward it without opening a socket.
+     * Picks the first address in {@code ways} whose UDP port is not known to be closed, according to the kernel's
+     * socket table. A published port is assumed to be open, because the engine can forward it without a socket.
      */
     private static CompletableFuture<Optional<Way>> firstNotClosed(List<Way> ways) {
         return CompletableFuture.completedFuture(ways.stream()

@@ -30,9 +30,8 @@ final class InheritedLabels {
             .asMatchPredicate();
 
     /**
-     * Selects the image labels that are parsed to find out whether the image configures access protection. It omits
-     * labels that could hide such settings from the parser. For example, {@code scrimp.enable=false} would make the
-     * parser ignore all other labels.
+     * Selects the image labels to parse when checking whether an image asks for access filters. It leaves out labels
+     * that would hide such filters. For example, {@code scrimp.enable=false} makes the parser ignore all other labels.
      */
     private static final Predicate<String> MAY_PROTECT = Pattern.compile(
                     "^(scrimp\\.(domains?|enable)\\b|com\\.docker\\.)")
@@ -45,9 +44,9 @@ final class InheritedLabels {
         String name = QuotedText.printable(container.name());
         ContainerLabels all = ContainerLabels.read(container, kinds);
         if (image.failure().isPresent() && !all.isEmpty()) {
-            // Do not serve the container: without inspecting its image, its own labels cannot be told from untrusted
-            // inherited ones. Also block its routes if the labels configure access protection, or are invalid and so
-            // might have been meant to.
+            // The image could not be inspected, so any label might come from it and none can be trusted. Do not serve
+            // the container. If its labels may ask for access filters, also block its routes, so that its requests do
+            // not reach an unprotected application.
             boolean closes = !all.problems().isEmpty() || !protection(all).isEmpty();
             return (closes ? all : ContainerLabels.NONE)
                     .refused(AgentProblem.IMAGE_NOT_INSPECTED.of(
@@ -61,8 +60,8 @@ final class InheritedLabels {
                 ? ContainerLabels.NONE
                 : ContainerLabels.read(keeping(container, image, HARMLESS), kinds);
         if (read.applications().isEmpty()) {
-            // If the container has no application only because its inherited labels were ignored, report that. A
-            // "missing label" error would confuse a user who can see the label on the container.
+            // The container's own labels define no application. If ignoring the image's labels is the cause, say so. A
+            // "missing label" error alone would confuse a user who can see that label on the container.
             return all.isEmpty() || (!read.isEmpty() && read.problems().equals(all.problems()))
                     ? read
                     : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(name));
@@ -73,12 +72,16 @@ final class InheritedLabels {
                 : read.refused(AgentProblem.IMAGE_PROTECTION_IGNORED.of(name));
     }
 
-    /** @param kept selects the inherited labels and variables to keep, each given as {@code NAME=VALUE} */
+    /**
+     * Returns a copy of {@code container} without the labels and variables that it inherited from {@code image}.
+     *
+     * @param kept selects inherited ones to keep anyway; it is given each as {@code NAME=VALUE}
+     */
     private static Container keeping(Container container, Image image, Predicate<String> kept) {
         Map<String, String> labels = keeping(container.labels(), image.labels(), kept);
-        // Keep the project and service labels if Compose created the container. Compose also puts these two on images
-        // that it builds, so they can look inherited. Its other labels appear only on containers, so any of them proves
-        // that Compose created this one.
+        // Compose puts its project and service labels on the images that it builds, so they can look inherited. Keep
+        // them if Compose really created this container, which is the case if the container has any other Compose label
+        // of its own.
         boolean madeByCompose = keeping(container.labels(), image.labels(), any -> false).keySet().stream()
                 .anyMatch(
                         label -> label.startsWith(ContainerLabels.COMPOSE) && !ContainerLabels.SERVICE.contains(label));

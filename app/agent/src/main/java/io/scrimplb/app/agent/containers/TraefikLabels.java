@@ -48,7 +48,7 @@ final class TraefikLabels {
 
     private final Container container;
 
-    /** Label values indexed by kind, name and key, all three in lower case. */
+    /** The values of the labels {@code traefik.http.KIND.NAME.KEY}, indexed by those three parts in lower case. */
     private final Map<String, Map<String, Map<String, String>>> parts = new HashMap<>();
 
     private final List<String> refusals = new ArrayList<>();
@@ -87,7 +87,8 @@ final class TraefikLabels {
         Map<Map<String, String>, String> names = new HashMap<>();
         Set<TraefikRule> served = new HashSet<>();
         List<String> routers = new ArrayList<>(all("routers").keySet());
-        // Process redirecting routers last, because they are used only if no other router has the same rule.
+        // Process routers with middlewares last. The only supported middleware is a redirect to HTTPS, and such a
+        // router is skipped if another has the same rule.
         routers.sort(Comparator.comparing(name -> keys("routers", name).containsKey("middlewares")));
         for (String name : routers) {
             Map<String, String> router = keys("routers", name);

@@ -23,7 +23,7 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
     private static final Pattern MATCHER = Pattern.compile("(Host|PathPrefix)\\(([^()]*)\\)");
     private static final Pattern ARGUMENT = Pattern.compile("([`\"])([^`\"{}*\\\\]+)\\1");
 
-    /** One alternative of a rule. An unspecified domain or path is the empty string. */
+    /** One combination of domain and path that a rule matches. An empty string matches any domain or path. */
     private record Term(String domain, String path) {}
 
     /**
@@ -44,7 +44,10 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
                 : Optional.empty();
     }
 
-    /** A recursive descent parser. Each parsing method returns the alternatives of the expression that it consumed. */
+    /**
+     * A recursive descent parser. Each parsing method consumes an expression and returns the combinations of domain and
+     * path that it matches.
+     */
     private static final class Parser {
         private final String text;
         private int at;

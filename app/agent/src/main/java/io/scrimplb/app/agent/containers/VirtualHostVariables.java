@@ -17,7 +17,7 @@ final class VirtualHostVariables {
     /** The nginx-proxy label that enables client certificate verification. */
     private static final String VERIFY_CLIENT = "com.github.nginx-proxy.nginx-proxy.ssl_verify_client";
 
-    /** Names of the variables that are either translated or rejected. */
+    /** The nginx-proxy environment variables that are read from a container. All other variables are ignored. */
     static final Set<String> NAMES = Set.of(
             HOST,
             MULTIPLE,

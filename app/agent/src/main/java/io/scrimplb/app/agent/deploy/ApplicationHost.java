@@ -12,20 +12,20 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The operations that the deploy and sleep logic needs from the member that announces the applications. Implementations
- * must not block.
+ * The backend or load balancer that hosts applications, as seen by the code that deploys them and stops idle ones.
+ * Implementations must not block.
  */
 public interface ApplicationHost {
-    /** Returns the endpoints as originally defined, keyed by application name. */
+    /**
+     * Returns the endpoints of each application, keyed by application name, as the user defined them. Changes made by
+     * deploys are not included.
+     */
     Map<String, List<ApplicationDefinition>> defined();
 
     /** Returns whether the application's endpoints are containers. */
     boolean isInContainers(String application);
 
-    /**
-     * Applies an overlay to the application definitions and announces the result. The overlay holds the changes caused
-     * by deploying applications or putting them to sleep.
-     */
+    /** Announces the applications with the overrides in {@code overlay}, such as a new port set by a deploy. */
     void use(Overlay overlay);
 
     /**

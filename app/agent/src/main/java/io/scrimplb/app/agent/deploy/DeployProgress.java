@@ -118,14 +118,17 @@ final class DeployProgress {
         return ended;
     }
 
-    /** Completes the result if the deploy has ended. Call this after the latest step has taken effect. */
+    /**
+     * Passes the final status to callers waiting on {@code result()}, if the deploy has ended. Announce the deploy's
+     * changes first, so that callers do not see the result before it is in effect.
+     */
     void publish() {
         if (hasEnded()) {
             ended.complete(status());
         }
     }
 
-    /** Returns a message that explains which load balancer responses are missing. */
+    /** Returns a message that names the load balancers that have not responded, or says that none is connected. */
     static String silence(FleetUsage usage) {
         return usage.unanswered().isEmpty()
                 ? "this machine is not connected to any load balancer"

@@ -13,10 +13,11 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Records the target to which an application was deployed. The record applies only as long as the targets in the
- * application's definition are unchanged.
+ * Remembers where {@code scrimp deploy} has moved an application, for example to port 3001 although its definition says
+ * 3000. The record is discarded when the user edits the targets in the definition.
  *
- * @param definedTargets the targets in the definition, formatted by {@link Release#targets}
+ * @param definedTargets the targets in the definition, kept to detect such an edit; formatted by {@link
+ *     Release#targets}
  * @param definedVersion the version in the definition, or empty if there is none
  * @param previous the preceding release, kept for a rollback
  */
@@ -26,7 +27,10 @@ record DeployRecord(
         Release current,
         Optional<Release> previous,
         Optional<Canary> canary) {
-    /** A release that gets a share of the clients. */
+    /**
+     * A release on trial, which serves {@code percent} percent of the clients while the current release serves the
+     * rest.
+     */
     record Canary(@JsonUnwrapped Release release, int percent) {}
 
     /** Returns the initial record for an application that has never been deployed. */
@@ -37,8 +41,8 @@ record DeployRecord(
     }
 
     /**
-     * Returns this record adjusted to the current definition. Returns empty if the targets were edited. If the version
-     * was edited, the current release takes the new version.
+     * Returns this record updated for any edits to the application's definition, {@code defined}. An edit overrides a
+     * deploy: a new version replaces the deployed version, and a new target cancels the deploy, so the result is empty.
      */
     Optional<DeployRecord> following(List<ApplicationDefinition> defined) {
         if (!Release.targets(defined).equals(definedTargets)) {
@@ -51,7 +55,7 @@ record DeployRecord(
                         : new DeployRecord(definedTargets, version, current.withVersion(version), previous, canary));
     }
 
-    /** Returns whether any requests go to a target other than the defined target. */
+    /** Returns whether a deploy has moved some or all requests away from the target in the application's definition. */
     boolean overridesTarget() {
         return !current.target().equals(Release.AS_DEFINED) || canary.isPresent();
     }
@@ -62,9 +66,10 @@ record DeployRecord(
     }
 
     /**
-     * Returns a copy in which only the given release serves.
+     * Returns a copy in which {@code release} gets all requests and there is no canary.
      *
-     * @param back whether this is a rollback, which cannot itself be rolled back
+     * @param back true for a rollback. The replaced release is then forgotten, so that a second rollback cannot return
+     *     to it
      */
     DeployRecord withOnly(Release release, boolean back) {
         Optional<Release> before = release.target().equals(current.target())
@@ -84,8 +89,9 @@ record DeployRecord(
     }
 
     /**
-     * Returns a copy of the application with canary rollout settings. It turns off {@code rollout.gate}, which
-     * withholds requests from a version that looks incompatible. A canary must always get its share of requests.
+     * Returns a copy of the application whose settings make it a canary for {@code percent} percent of the clients. The
+     * copy turns off {@code rollout.gate}, which would keep all requests away from the canary if its version looked
+     * incompatible.
      */
     private static Application asCanary(Application application, int percent) {
         ApplicationOptions options = application.options();

@@ -34,7 +34,10 @@ import java.util.stream.Stream;
  * feature is in use. Thread-safe.
  */
 public final class Deploys implements Feature, MembershipEvents {
-    /** Interval between steps while a deploy or a sleep transition is in progress. */
+    /**
+     * How often to check for progress while a deploy is running, or while an application is being stopped for idleness
+     * or woken up.
+     */
     private static final Duration BUSY_PAUSE = Duration.ofMillis(10);
 
     private static final Duration IDLE_PAUSE = Duration.ofSeconds(1);
@@ -56,7 +59,10 @@ public final class Deploys implements Feature, MembershipEvents {
     private final LongSupplier nanoTime;
     private final AtomicBoolean stepDue = new AtomicBoolean();
 
-    /** Whether any application is deployed or may sleep. */
+    /**
+     * False while no application has been deployed or is configured to stop when idle. Most events can then be ignored
+     * without starting the worker.
+     */
     private volatile boolean active;
 
     private volatile boolean started;
@@ -217,8 +223,7 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Discards the target that a deploy has set for an application. The application then uses only the target in its
-     * definition. Editing the target in the definition has the same effect.
+     * Moves an application back to the target in its definition, undoing {@code scrimp deploy --to}.
      *
      * @return one-line notes for the user; empty if no deploy had changed the target
      */
@@ -241,7 +246,7 @@ public final class Deploys implements Feature, MembershipEvents {
                 .thenCompose(notes -> notes);
     }
 
-    /** The status that the CLI reports when it renews a deploy. */
+    /** What the CLI reports about itself and the restart command each time it polls a deploy. */
     public enum Signal {
         /** The CLI is still running. */
         ALIVE,
@@ -252,7 +257,7 @@ public final class Deploys implements Feature, MembershipEvents {
         ABORTED
     }
 
-    /** Renews the lease of a deploy and returns its status. */
+    /** Handles a poll from the CLI and returns the deploy's status. A deploy that is no longer polled is abandoned. */
     public CompletableFuture<DeployStatus> renew(String application, String id, Signal signal) {
         return worker.submit(() -> {
             Deploy deploy = deploys.get(application);
@@ -325,8 +330,8 @@ public final class Deploys implements Feature, MembershipEvents {
     private DeployProgress run(Deploy deploy) {
         deploys.put(deploy.progress().application(), deploy);
         follow(nanoTime.getAsLong());
-        // Tell the load balancers about the deploy now, because the deploy's first step needs the usage reports that
-        // they send in response.
+        // Tell the load balancers about the deploy right away. They respond with the application's request counts,
+        // which the deploy needs in order to proceed.
         publish(nanoTime.getAsLong());
         return deploy.progress();
     }
@@ -404,8 +409,8 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Publishes the current state of deploys and sleeping applications. The load balancers learn which endpoints to use
-     * and for which applications to hold requests. Also schedules the next step.
+     * Tells the load balancers which endpoints to use and which applications' requests to queue, as the deploys and
+     * sleeping applications now require. Also schedules the next call to {@code step}.
      */
     private void publish(long now) {
         Map<String, HoldMode> modes = new HashMap<>();
@@ -434,8 +439,8 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Tells the load balancers to stop queueing requests for applications that this process is deploying or has put to
-     * sleep. Stopped applications remain announced as stopped.
+     * Stops managing deploys and sleeping applications, and withdraws this process's instructions to queue their
+     * requests. An application that is asleep is still announced as stopped.
      */
     @Override
     public void leave() {

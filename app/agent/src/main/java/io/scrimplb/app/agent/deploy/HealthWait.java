@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Checks endpoints one after the other until each has passed once. Not thread-safe. */
+/** Repeats health checks, one endpoint at a time, until every endpoint has passed once. Not thread-safe. */
 final class HealthWait {
     /** Retry delay after a refused connection. It is short because such an attempt is cheap. */
     private static final long REFUSED_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -31,15 +31,18 @@ final class HealthWait {
     private @Nullable Long nextNanos;
     private String reason = "it has no address";
 
-    /** @param strict passed to {@link ApplicationHost#check} */
+    /**
+     * @param strict whether status 500 fails the check of an application that has no health check path; see {@link
+     *     ApplicationHost#check}
+     */
     HealthWait(ApplicationHost host, boolean strict) {
         this.host = host;
         this.strict = strict;
     }
 
     /**
-     * Advances the checks, and returns whether all endpoints that have an address have passed. Returns false if no
-     * endpoint has an address.
+     * Returns whether every endpoint has passed a health check, and starts the next check if one is due. Does not
+     * block, so call it repeatedly. Endpoints without an address are skipped, but at least one endpoint must pass.
      */
     boolean hasPassed(List<ApplicationDefinition> endpoints, long nowNanos) {
         List<Application> all = endpoints.stream()

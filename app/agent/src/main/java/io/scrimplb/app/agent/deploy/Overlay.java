@@ -13,9 +13,15 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The changes that deploys and sleep apply on top of the application definitions. Immutable. */
+/**
+ * The differences between the applications as the user defined them and as they are announced. For example, a deploy
+ * may have moved one to another port, and an idle one may have been stopped. Immutable.
+ */
 public final class Overlay {
-    /** The initial overlay, which treats all applications that may sleep as stopped. */
+    /**
+     * The overlay used at startup. Applications with {@code sleep-after} are announced as stopped until they are known
+     * to be running.
+     */
     public static final Overlay NONE = new Overlay(Map.of(), Map.of(), Set.of(), Set.of());
 
     /**
@@ -27,9 +33,10 @@ public final class Overlay {
     /**
      * Additional endpoints that a deploy needs while it is running.
      *
-     * @param standby endpoints to announce in addition to the regular endpoints
-     * @param hidden see {@link Result}
-     * @param kept a placeholder to announce while the application has no endpoint
+     * @param standby new endpoints to announce alongside the regular ones, so that load balancers can test them
+     * @param hidden endpoints to keep reachable without announcing them; see {@link Result}
+     * @param kept an endpoint to announce as stopped if the application temporarily has no other, so that it keeps its
+     *     routes
      */
     record Extras(
             List<ApplicationDefinition> standby,
@@ -39,6 +46,8 @@ public final class Overlay {
     }
 
     /**
+     * The endpoints of all applications after the overlay has been applied.
+     *
      * @param hidden endpoints that are not announced but must stay reachable, either for health checks or to finish
      *     their requests
      */
@@ -60,7 +69,10 @@ public final class Overlay {
         this.starting = starting;
     }
 
-    /** Returns an application's sleep settings, or empty unless all of its endpoints have the same settings. */
+    /**
+     * Returns the settings for stopping an application when it is idle. Returns empty if it has none, or if its
+     * endpoints disagree about them.
+     */
     static Optional<SleepConfig> sleepOf(List<ApplicationDefinition> endpoints) {
         return endpoints
                 .get(0)
@@ -83,7 +95,11 @@ public final class Overlay {
                 .orElse(defined);
     }
 
-    /** @param definitions the endpoints of each application, by name */
+    /**
+     * Applies this overlay to the user's definitions and returns the resulting endpoints.
+     *
+     * @param definitions the endpoints of each application, keyed by application name
+     */
     public Result apply(Map<String, List<ApplicationDefinition>> definitions) {
         Result result = new Result(new ArrayList<>(), new ArrayList<>());
         definitions.forEach((name, defined) -> add(name, defined, result));

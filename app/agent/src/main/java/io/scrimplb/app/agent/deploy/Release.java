@@ -43,7 +43,11 @@ record Release(String target, String version) {
         return new Release(target, other);
     }
 
-    /** @throws IllegalArgumentException if the target is incompatible with the definition */
+    /**
+     * Returns the endpoints in {@code defined} with this release's target and version applied.
+     *
+     * @throws IllegalArgumentException if the target is incompatible with the definition
+     */
     List<ApplicationDefinition> endpoints(List<ApplicationDefinition> defined) {
         if (equals(of(defined))) {
             return defined;

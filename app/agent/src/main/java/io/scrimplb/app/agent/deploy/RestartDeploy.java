@@ -70,14 +70,18 @@ final class RestartDeploy implements Deploy {
     }
 
     /**
-     * Keeps the application announced, because the command may delete its container before creating the replacement.
+     * Keeps the application's routes announced even while it has no endpoint. The restart command may delete the old
+     * container before it creates the new one.
      */
     @Override
     public Overlay.Extras extras() {
         return new Overlay.Extras(List.of(), List.of(), Optional.of(template));
     }
 
-    /** Returns whether this deploy currently needs exclusive control over starting and stopping the application. */
+    /**
+     * Returns true until the restart command has ended. During that time, the application must not be put to sleep or
+     * woken up, because that would interfere with the command.
+     */
     boolean needsItAlone() {
         return phase == Phase.DRAINING || phase == Phase.RUNNING;
     }

@@ -5,11 +5,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Starts and stops an application that may sleep. No method blocks. On failure, a future completes with an exception
- * that has a one-line message for the user.
+ * The systemd unit or containers that run an application. It is used to stop the application when idle and to start it
+ * on demand. No method blocks. On failure, a future completes with an exception that has a one-line message for the
+ * user.
  */
 public interface Service {
-    /** Returns the service name, which is identical for all applications that this service runs. */
+    /**
+     * Returns the name of this service. Applications whose services have the same name are stopped and started
+     * together.
+     */
     String name();
 
     /**

@@ -25,9 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops a {@link Service} when its applications are idle on all load balancers, and starts it when requests are
- * waiting. Before stopping the service, it holds new requests and confirms that every load balancer is still idle.
- * Times are {@link System#nanoTime()} values. Not thread-safe.
+ * Stops a {@link Service} when its applications are idle, and starts it again when requests are waiting.
+ *
+ * <p>A request could arrive just as the service stops. So the load balancers are first told to queue new requests, and
+ * each must confirm that none is in flight.
+ *
+ * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 final class Sleeper {
     /**
@@ -37,8 +40,8 @@ final class Sleeper {
     static final Duration START_LIMIT = Duration.ofSeconds(50);
 
     /**
-     * How long to wait for an externally started service to become healthy. After that, it receives requests anyway,
-     * like any other application.
+     * How long to wait for a passing health check after someone else has started the service. After this time, requests
+     * are let through anyway.
      */
     private static final Duration WARM_LIMIT = Duration.ofSeconds(10);
 
@@ -52,8 +55,8 @@ final class Sleeper {
     private static final Duration LOOK_PAUSE = Duration.ofSeconds(30);
 
     /**
-     * The shorter of the two intervals for polling whether the service is running. It is used while the service is
-     * starting, and when queued requests suggest that a running service has stopped.
+     * How often to check whether the service is running when it may just have crashed: right after a start, or while
+     * requests are queued for it.
      */
     private static final Duration SHORT_LOOK_PAUSE = Duration.ofSeconds(1);
 
@@ -80,8 +83,8 @@ final class Sleeper {
     private long usedNanos;
 
     /**
-     * The last reported {@link io.scrimplb.membership.ApplicationUsage#activity}, keyed by load balancer ID and
-     * application name.
+     * The last {@link io.scrimplb.membership.ApplicationUsage#activity} value from each load balancer for each
+     * application. A changed value reveals requests that began and ended between two reports.
      */
     private final Map<String, Long> activity = new HashMap<>();
 
@@ -141,7 +144,10 @@ final class Sleeper {
         return state == State.WARMING;
     }
 
-    /** Returns whether a short-lived operation or state transition is in progress. */
+    /**
+     * Returns whether the service is being started, stopped or checked, in which case {@code step} should be called
+     * again soon.
+     */
     boolean isBusy() {
         return look != null || wanted || (state != State.AWAKE && state != State.ASLEEP);
     }

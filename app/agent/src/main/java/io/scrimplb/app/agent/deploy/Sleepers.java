@@ -90,7 +90,11 @@ final class Sleepers {
         }
     }
 
-    /** @param untouchable names of the applications that a deploy is restarting */
+    /**
+     * Stops idle services, starts those with waiting requests, and updates the list of problems.
+     *
+     * @param untouchable the applications to leave alone, because a deploy is restarting them
+     */
     void step(Set<String> untouchable, long nowNanos) {
         sleepers.values().stream()
                 .filter(one -> Collections.disjoint(one.applications(), untouchable))

@@ -17,12 +17,17 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Moves an application to a new target, or sends a share of the clients there. The target is first checked from this
- * machine, and then announced with weight 0 so that each load balancer can test it. The switch happens in a single
- * announcement, so the application is served without interruption. Not thread-safe.
+ * A deploy that moves all or some of an application's clients to a new target, such as another port. Not thread-safe.
+ *
+ * <p>The target must first pass a health check from this machine. It is then announced with weight 0, so that each load
+ * balancer can test it without sending it clients. Finally, a single announcement makes the switch, so the application
+ * is never without an endpoint.
  */
 final class SwitchDeploy implements Deploy {
-    /** Time allowed after the switch for the load balancers to agree that the new version takes over. */
+    /**
+     * How long to wait after the switch for the load balancers to start using the new version. After that, the deploy
+     * continues and warns that the version is on hold.
+     */
     private static final Duration TAKE_OVER = Duration.ofSeconds(3);
 
     /** The reason for the switch. */
@@ -30,7 +35,10 @@ final class SwitchDeploy implements Deploy {
         DEPLOY,
         /** The user has requested a return to the previous release. */
         ROLL_BACK,
-        /** The load balancers have promoted or rolled back the canary already, so there is nothing to check. */
+        /**
+         * The canary was already promoted or rolled back on a load balancer. This process only follows that decision,
+         * so it skips the health checks.
+         */
         DECIDED
     }
 
@@ -203,8 +211,8 @@ final class SwitchDeploy implements Deploy {
                 && behind.isEmpty()
                 && usage.endpoints().filter(among(leaving)).allMatch(one -> one.role() == EndpointRole.WITHDRAWN);
         boolean waits = usage.endpoints().filter(among(coming)).anyMatch(one -> one.role() == EndpointRole.WAITING);
-        // Revert the deploy if its record could not be saved. The exception is a canary that was promoted or rolled
-        // back on a load balancer: that decision is stored there, so a restart of this process cannot lose it.
+        // Revert the switch if it could not be saved to disk, because a restart would silently undo it. This is
+        // unnecessary if the load balancers decided on the switch, because they remember it themselves.
         boolean decided = kind == Kind.DECIDED;
         Optional<String> unsaved = decided ? Optional.empty() : saved.getNow(Optional.empty());
         if (unsaved.isPresent()) {
@@ -270,7 +278,10 @@ final class SwitchDeploy implements Deploy {
                                         : " now; you may stop " + old));
     }
 
-    /** Returns the load balancers on which any of the endpoints is missing or does not satisfy {@code expected}. */
+    /**
+     * Returns the names of the load balancers that do not yet report all {@code endpoints} in the {@code expected}
+     * state.
+     */
     private List<String> lacking(
             FleetUsage usage, List<ApplicationDefinition> endpoints, Predicate<OfEndpoint> expected) {
         return endpoints.stream()

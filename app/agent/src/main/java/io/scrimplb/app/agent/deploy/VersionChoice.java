@@ -13,7 +13,10 @@ import java.util.Optional;
  * other versions.
  */
 final class VersionChoice {
-    /** Prefix of the versions generated for an unversioned application. All such versions may serve side by side. */
+    /**
+     * Prefix of the version names generated when the user gives none, as in {@code deploy-0.1}. Load balancers treat
+     * these versions as compatible with each other.
+     */
     private static final String UNNAMED = "deploy-0.";
 
     /** Leaves room for a numeric suffix within the 64-character limit for versions. */
@@ -22,6 +25,9 @@ final class VersionChoice {
     private VersionChoice() {}
 
     /**
+     * Returns a version name that the load balancers will send requests to: {@code wanted} if possible, otherwise a
+     * numbered variant such as {@code 1.5.0+2}.
+     *
      * @param wanted the requested version, or empty if there is none
      * @param beside for a canary deploy, the version that continues to serve; otherwise empty
      */

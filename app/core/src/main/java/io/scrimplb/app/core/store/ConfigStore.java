@@ -46,10 +46,16 @@ public interface ConfigStore extends Feature {
     /** Returns the store's status and problems. Never blocks. */
     StoreStatus status();
 
-    /** Returns whether the listeners have received all changes expected from peers or the database. Never blocks. */
+    /**
+     * Returns whether the listeners have an up-to-date configuration, meaning that no changes remain to be fetched from
+     * other load balancers or the database. Never blocks.
+     */
     boolean isCaughtUp();
 
-    /** Registers the problems, the check and the metric that every store has. */
+    /**
+     * Registers the monitoring common to all stores: their problems, a check that the configuration is up to date, and
+     * a gauge of unresolved conflicts.
+     */
     @Override
     default void open(FeatureContext context) throws StartException {
         context.addProblems(this::problems);

@@ -8,10 +8,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * An immutable snapshot of all documents.
+ * An immutable snapshot of the configuration that the load balancers share.
  *
- * @param documents the documents sorted by key. Deleted documents are included, so use {@link #contents} to apply the
- *     configuration
+ * @param documents all documents, sorted by key. This includes deleted documents; {@link #contents} leaves them out
  */
 public record Configuration(SortedMap<DocumentKey, Document> documents) {
     public static final Configuration EMPTY = new Configuration(new TreeMap<>());

@@ -20,7 +20,7 @@ public final class DocumentContent {
      */
     public static final int MAX_CHARS = 24 * 1024;
 
-    /** Limits the recursion. */
+    /** Maximum nesting depth of a document, so that recursive code cannot overflow the stack. */
     private static final int MAX_DEPTH = 50;
 
     private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()

@@ -8,8 +8,9 @@ import java.util.Set;
  * A request to change one document.
  *
  * @param content the new content as a JSON object, or empty to delete the document
- * @param expected the id that the current revision must have, or {@link #NO_DOCUMENT}; empty to accept any revision
- * @param decides the ids of the conflicts that this edit resolves
+ * @param expected if present, the edit fails unless the current revision has this id. Use {@link #NO_DOCUMENT} to
+ *     require that the document does not exist
+ * @param decides the ids of the conflicting revisions that this edit resolves
  * @param author the name of the token or program making the change
  * @param comment the reason for the change; may be empty
  * @param patched the keys named in a patch request, as JSON pointers; empty if the whole document was sent

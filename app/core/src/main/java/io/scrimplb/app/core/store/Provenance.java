@@ -6,15 +6,15 @@ import java.util.List;
  * Records how a revision was created. The embedded store needs this to merge concurrent changes key by key. The
  * database store does not save it.
  *
- * <p>For an edit, {@code keys} lists the keys that were explicitly set to the value they already had. A merge must
- * treat them as written, but cannot detect them by comparing revisions.
+ * <p>For an edit, {@code keys} lists the writes that a diff would miss. For example, setting a weight to 5 when it is
+ * already 5 changes nothing, but must still override an earlier write on another load balancer.
  *
- * <p>For a conflict, {@code keys} lists the keys that a concurrent change overrode.
+ * <p>For a conflict, {@code keys} lists the keys whose values lost to a concurrent change.
  *
  * @param keys JSON pointers (RFC 6901); the empty pointer means the whole document
  */
 public record Provenance(Kind kind, List<String> keys) {
-    /** An edit that is fully described by its diff against the parent. */
+    /** An ordinary edit, which wrote exactly the keys that differ from the previous revision. */
     public static final Provenance EDIT = new Provenance(Kind.EDIT, List.of());
 
     public static final Provenance MERGE = new Provenance(Kind.MERGE, List.of());

@@ -41,8 +41,8 @@ public record Revision(
             .thenComparing(Revision::id);
 
     /**
-     * Decides between competing revisions; the greatest wins. It compares times first, and breaks ties so that all load
-     * balancers choose the same revision.
+     * Decides which of two concurrent revisions wins: the later one, which compares as greater. Ties are broken by
+     * number and id, so that all load balancers agree.
      */
     public static final Comparator<Revision> PRECEDENCE =
             Comparator.comparing(Revision::time).thenComparing(HISTORY);
@@ -54,7 +54,7 @@ public record Revision(
         parents = List.copyOf(parents);
     }
 
-    /** Creates a revision with the provenance of a plain edit. */
+    /** Creates a revision for an ordinary edit, as opposed to a merge or a conflict. */
     public Revision(
             String id,
             DocumentKey key,
@@ -106,8 +106,8 @@ public record Revision(
         add(all, author);
         add(all, Long.toString(time.toEpochMilli()));
         add(all, comment);
-        // Hash the provenance only for conflicts. Other revisions lose their provenance if they are moved to the
-        // database, and must still hash to the same id afterwards.
+        // Include the provenance in the hash only for conflicts. Other revisions can be moved to the database, which
+        // does not store provenance, and their ids must still match there.
         if (provenance.kind() == Provenance.Kind.CONFLICT) {
             provenance.keys().forEach(lost -> add(all, lost));
         }

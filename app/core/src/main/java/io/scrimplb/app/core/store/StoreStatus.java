@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How the shared configuration is kept.
+ * The health of the store that holds the shared configuration.
  *
- * @param problems what an operator should know
- * @param following how this load balancer follows the database; empty for the embedded store
+ * @param problems the storage problems to show to an operator
+ * @param following how database changes reach this load balancer; empty if no database is used
  */
 public record StoreStatus(List<Problem> problems, Optional<Following> following) {
     /** The ways in which database changes can reach a load balancer, from best to worst. */

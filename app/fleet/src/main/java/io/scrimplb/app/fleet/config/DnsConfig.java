@@ -74,7 +74,11 @@ public record DnsConfig(
             int addressesPerAnswer,
             int rateLimit) {}
 
-    /** @param value printable ASCII in the format documented for the {@link RecordType} */
+    /**
+     * A DNS record that the operator has configured in {@code dns.records}.
+     *
+     * @param value printable ASCII in the format documented for the {@link RecordType}
+     */
     public record FixedRecord(String name, RecordType type, String value) {}
 
     /** The types of fixed records. */
@@ -89,7 +93,11 @@ public record DnsConfig(
         TXT
     }
 
-    /** @param addresses needed if the name is in the zone */
+    /**
+     * A name server to list in the zone's NS records.
+     *
+     * @param addresses its IP addresses; required if {@code name} lies inside the zone
+     */
     public record NameServer(String name, List<InetAddress> addresses) {}
 
     /** Determines which addresses are included in an answer. */

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The keys of {@code dns.records}. */
+/** Declares and validates {@code dns.records}, the extra records that the operator adds to the zone. */
 final class DnsRecordSchema {
     private static final Pattern MX = Pattern.compile("([0-9]{1,5}) +(\\S+)");
     private static final Pattern CAA = Pattern.compile("(0|128) +([a-z0-9]{1,15}) +\"?([^\"]+)\"?");
@@ -41,7 +41,11 @@ final class DnsRecordSchema {
 
     private DnsRecordSchema() {}
 
-    /** @param withAddresses the names that already have address records */
+    /**
+     * Validates the configured DNS records.
+     *
+     * @param withAddresses the names that already have A or AAAA records, and therefore cannot have a CNAME
+     */
     static void check(List<Values> records, Set<String> withAddresses, ProblemList problems) {
         for (Values record : records) {
             record.find(TYPE).ifPresent(type -> {

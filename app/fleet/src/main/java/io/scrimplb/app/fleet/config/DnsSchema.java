@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The keys of {@code dns}. */
+/** Declares and validates the {@code dns} section of the configuration. */
 public final class DnsSchema implements ConfigSection {
     /** Maximum length of a zone name. Leaves room for derived names such as hostmaster.ZONE. */
     private static final int MAX_ZONE_CHARACTERS = 240;

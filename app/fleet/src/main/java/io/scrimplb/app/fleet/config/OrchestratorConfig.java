@@ -57,9 +57,10 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
             Duration sustain, Duration coolDown, Duration joinTimeout, Duration drainTime, Duration lostAfter) {}
 
     /**
-     * A scaling rule, consisting of a measured value and the range within which no scaling occurs.
+     * A scaling rule. It calls for another machine when a measured value exceeds {@code above}, and allows removing one
+     * when the value is under {@code below}.
      *
-     * @param query a PromQL query; present if and only if there is no metric
+     * @param query a PromQL query that supplies the value; present if and only if {@code metric} is empty
      * @param below the lower threshold, which is less than {@code above}
      */
     public record Rule(Optional<Metric> metric, Optional<String> query, double above, double below) {
@@ -69,7 +70,7 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
         }
     }
 
-    /** The metrics that the members measure themselves. */
+    /** The built-in measurements that a scaling rule can use without Prometheus. */
     public enum Metric {
         /** CPU usage in percent. */
         CPU,
@@ -88,7 +89,7 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
         }
     }
 
-    /** The kinds of actuators. */
+    /** The ways in which the orchestrator can create and remove machines. */
     public enum ProviderType {
         COMMAND,
         WEBHOOK,
@@ -98,9 +99,10 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
     }
 
     /**
-     * Settings of the actuator that creates and removes machines. The values that its type requires are always present.
+     * Settings for creating and removing machines. Which values are needed depends on {@code type}, and validation
+     * ensures that those are set.
      *
-     * @param start shell commands that start the member on a new machine
+     * @param start shell commands that start Scrimp on a new machine
      * @param token the bearer token, or empty if there is none
      */
     public record Provider(

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The keys of {@code orchestrator}. */
+/** Declares and validates the {@code orchestrator} section of the configuration. */
 public final class OrchestratorSchema implements ConfigSection {
     private static final int MAX_GROUP_SIZE = 100;
     private static final int MAX_APPLICATIONS = 20;

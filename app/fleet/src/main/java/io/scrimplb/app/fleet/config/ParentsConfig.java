@@ -29,8 +29,8 @@ public record ParentsConfig(
     }
 
     /**
-     * Returns the tunnel mode, which determines whether the parents reach this load balancer through its outbound
-     * connections.
+     * Returns the tunnel mode in effect. It decides whether parent load balancers connect to this one directly, or send
+     * their requests through a tunnel that this one opens.
      */
     public TunnelMode tunnel() {
         return configuredTunnel.orElse(cluster.invited() ? TunnelMode.AUTO : TunnelMode.OFF);

@@ -9,7 +9,7 @@ import io.scrimplb.app.model.schema.Values;
 import java.time.Duration;
 import java.util.Locale;
 
-/** The keys of {@code store}. */
+/** Declares and validates the {@code store} section of the configuration. */
 public final class StoreSchema implements ConfigSection {
     static final Key<StoreConfig.Type> TYPE = Key.of(
                     "type",

@@ -14,7 +14,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The keys of {@code virtual-ip}. */
+/** Declares and validates the {@code virtual-ip} section of the configuration. */
 public final class VirtualIpSchema implements ConfigSection {
     private static final ScalarType<VirtualIpConfig.Address> WITH_PREFIX = new ScalarType<>("address/prefix", text -> {
         int slash = text.indexOf('/');

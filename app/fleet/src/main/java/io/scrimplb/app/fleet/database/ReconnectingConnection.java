@@ -44,7 +44,10 @@ public final class ReconnectingConnection implements AutoCloseable {
         }
     }
 
-    /** Runs work at most once. If it fails and the connection {@linkplain #isLost is lost}, it may have been committed. */
+    /**
+     * Runs {@code work} without retrying. If the exception says that the connection {@linkplain #isLost was lost}, the
+     * outcome is unknown: the database may have committed the work.
+     */
     public <T> T once(Work<T> work) throws SQLException {
         awaitTurn();
         boolean done = false;

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
-/** Selects the addresses for each DNS answer from the addresses of one IP family. Not thread-safe. */
+/**
+ * Holds the load balancers' IPv4 or IPv6 addresses, and picks which of them go into each DNS answer. Not thread-safe.
+ */
 final class AddressPool {
     private final DnsConfig.Server config;
     private final RandomGenerator random;
@@ -20,7 +22,12 @@ final class AddressPool {
         this.random = random;
     }
 
-    /** Replaces the pool with the entries of {@code all} that belong to {@code family}. Weights must be positive. */
+    /**
+     * Sets the addresses to pick from.
+     *
+     * @param all the load balancers' addresses, each mapped to a positive weight
+     * @param family selects IPv4 or IPv6; addresses of the other family are ignored
+     */
     void use(Map<InetAddress, Integer> all, Class<? extends InetAddress> family) {
         entries = all.entrySet().stream()
                 .filter(entry -> family.isInstance(entry.getKey()))

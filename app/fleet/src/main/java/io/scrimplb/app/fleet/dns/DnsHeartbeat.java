@@ -13,13 +13,14 @@ import java.util.stream.Collectors;
  * The status message that a load balancer sends to the cluster's name servers every second. Values that exceed the
  * limits are truncated.
  *
- * @param addresses the sender's public addresses; empty if it must not appear in answers at the moment
- * @param weight the sender's share of weighted answers, from 1 to {@value #MAX_WEIGHT}
+ * @param addresses the sender's public addresses; empty if it must not appear in DNS answers at the moment
+ * @param weight the sender's relative weight in weighted DNS answers, from 1 to {@value #MAX_WEIGHT}
  * @param replaced whether a new process is about to serve on the same addresses
  * @param duty the sender's role in DNS
- * @param stopWaitMillis how long the receiver should keep serving if it began to stop now
- * @param leftOut the IDs of load balancers to exclude from answers, each with a duration in milliseconds
- * @param challenges the TXT values that the name servers must serve, each mapped to its record name
+ * @param stopWaitMillis how long resolvers may cache the sender's DNS answers. A receiver that shuts down keeps serving
+ *     for this long. 0 if no other load balancer could take its clients
+ * @param leftOut the IDs of load balancers to exclude from DNS answers, each with a duration in milliseconds
+ * @param challenges the ACME TXT values that the name servers must serve, each mapped to its record name
  */
 record DnsHeartbeat(
         @SkipInvalid List<InetAddress> addresses,
@@ -45,7 +46,7 @@ record DnsHeartbeat(
             DnsHeartbeat.class);
 
     enum Duty {
-        /** The sender only reports its own state. */
+        /** The sender publishes no DNS records. It only reports its own state to the load balancers that do. */
         NONE,
         /**
          * The sender asks all other load balancers for their heartbeats. It publishes their addresses in DNS, and so

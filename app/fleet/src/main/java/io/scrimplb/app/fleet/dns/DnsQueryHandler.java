@@ -28,8 +28,8 @@ final class DnsQueryHandler {
     static final int MAX_BYTES = 1_232;
 
     /**
-     * Maximum number of bytes by which a UDP response may exceed its query, enough for 12 IPv6 addresses. Longer
-     * answers require TCP, where the source address cannot be spoofed.
+     * A UDP response may be at most this many bytes larger than its query, which limits amplification attacks. It is
+     * enough for 12 IPv6 addresses. Longer answers require TCP, where the source address cannot be spoofed.
      */
     static final int MAX_GROWTH_BYTES = 12 * 28;
 
@@ -81,9 +81,9 @@ final class DnsQueryHandler {
     /**
      * Returns whether it is safe to answer a malformed query with an error.
      *
-     * <p>By spoofing an address, an attacker can make this server and another UDP service answer each other forever.
-     * Datagrams that look like such a service's replies therefore get no answer. They come from a privileged port, or
-     * have a question count above 1, as any plain text does when read as a DNS header.
+     * <p>By spoofing an address, an attacker can make this server and another UDP service answer each other forever. So
+     * datagrams that may come from such a service get no answer. One sign is a source port below 1024. Another is a
+     * question count above 1, which is what plain text looks like when it is read as a DNS header.
      */
     private static boolean mayGetError(byte[] query, InetSocketAddress client) {
         return client.getPort() >= FIRST_CLIENT_PORT && query[4] == 0 && (query[5] == 0 || query[5] == 1);

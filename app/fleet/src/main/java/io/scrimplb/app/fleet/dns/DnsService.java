@@ -48,8 +48,8 @@ public final class DnsService implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(250);
     private static final int TICKS_PER_HEARTBEAT = 4;
     /**
-     * Time for the removal of a load balancer to reach all name servers. It is added to the TTL when waiting for
-     * resolvers.
+     * The time allowed for all name servers to learn that a load balancer is shutting down. The load balancer keeps
+     * serving for this long in addition to the DNS TTL.
      */
     private static final Duration SPREADING = Duration.ofSeconds(1);
     /**
@@ -60,7 +60,10 @@ public final class DnsService implements AutoCloseable {
      * answer.
      */
     private static final long LATEST_OPENING_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** A load balancer whose host has no idle time keeps this percentage of its weight. */
+    /**
+     * A load balancer's DNS weight is scaled by its percentage of idle CPU time. This lower limit ensures that a fully
+     * busy one still gets some clients.
+     */
     private static final int MIN_IDLE_PERCENT = 5;
 
     private final DnsConfig config;
@@ -81,7 +84,10 @@ public final class DnsService implements AutoCloseable {
 
     // Guarded by this.
     private final LiveBalancers live = new LiveBalancers(startedNanos);
-    /** When each temporary exclusion expires, keyed by load balancer ID. */
+    /**
+     * The IDs of the load balancers that are temporarily kept out of DNS answers, each mapped to the {@code
+     * System.nanoTime()} at which that ends.
+     */
     private final Map<String, Long> leftOut = new HashMap<>();
 
     private List<InetAddress> advertised = List.of();
@@ -256,7 +262,12 @@ public final class DnsService implements AutoCloseable {
         }
     }
 
-    /** @param idle the idle fraction of the host's CPU time, from 0 to 1 */
+    /**
+     * Returns a load balancer's weight in DNS answers: the {@code configured} weight times its percentage of idle CPU
+     * time.
+     *
+     * @param idle the idle fraction of the host's CPU time, from 0 to 1
+     */
     static int weight(int configured, double idle) {
         return configured * Math.max(MIN_IDLE_PERCENT, (int) Math.round(100 * idle));
     }
@@ -294,8 +305,8 @@ public final class DnsService implements AutoCloseable {
         answers = next;
         boolean settled = live.isSettled(now);
         badAnswers.set(settled ? live.fault().stream().toList() : List.of());
-        // Update the external name server if this load balancer was chosen for that job, or if its last update failed.
-        // After a failure a peer takes over the job, but the problem reported here clears only when a retry succeeds.
+        // Normally, only one chosen load balancer updates the external name server. One whose last update failed also
+        // keeps trying, even after a peer has taken over, because only a successful update clears its warning.
         boolean updates = (updater != null && updater.problem().isPresent())
                 || live.updater(view, now)
                         .filter(member -> member.id().equals(view.self().id()))
@@ -304,8 +315,8 @@ public final class DnsService implements AutoCloseable {
     }
 
     /**
-     * Starts answering queries on newly added host addresses. Blocks briefly. This also runs automatically every
-     * second.
+     * Makes the name server listen on any IP addresses that this machine has just gained, such as the virtual IP.
+     * Blocks briefly. This also runs automatically every second.
      */
     public void addressesChanged() {
         if (server == null || (answers.isEmpty() && System.nanoTime() - startedNanos < LATEST_OPENING_NANOS)) {

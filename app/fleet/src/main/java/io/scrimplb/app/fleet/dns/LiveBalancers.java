@@ -24,7 +24,10 @@ final class LiveBalancers {
      */
     static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** How long to wait for heartbeats after this process starts or resumes from a pause. */
+    /**
+     * How long to collect heartbeats before deciding which load balancers are alive. The wait applies after this
+     * process starts, and after it has been suspended.
+     */
     static final long LISTEN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
     /** How long DNS answers keep listing a load balancer while its process is being replaced. */
@@ -52,8 +55,8 @@ final class LiveBalancers {
      * Stores a heartbeat and discards senders that have been silent for a long time. Returns whether the sender is new.
      */
     boolean receive(Member from, DnsHeartbeat heartbeat, long now) {
-        // Discard members that have stopped sending heartbeats. If such a member has asked to exclude load balancers
-        // from the DNS answers, keep its entry until those exclusions have expired.
+        // Forget members that have been silent for a long time. But a member's last heartbeat may ask to keep some load
+        // balancers out of DNS, so hold on to it until that request expires.
         latest.values()
                 .removeIf(each -> now - each.nanos() > REPLACEMENT_NANOS
                         && each.heartbeat().leftOut().keySet().stream().noneMatch(id -> each.leavesOut(id, now)));
@@ -118,8 +121,8 @@ final class LiveBalancers {
     }
 
     /**
-     * Returns the TXT values requested by all load balancers, each mapped to its record name. Values are kept if their
-     * sender is briefly silent.
+     * Returns the ACME challenge records that load balancers have asked the name servers to serve, as a map from TXT
+     * value to record name. A few missed heartbeats do not remove a load balancer's records.
      */
     Map<String, String> challenges() {
         Map<String, String> all = new HashMap<>();
@@ -148,7 +151,9 @@ final class LiveBalancers {
                 .map(address -> FleetProblem.DNS_PRIVATE_ADDRESS.of(address));
     }
 
-    /** Returns whether any load balancer other than the given member is available to clients. */
+    /**
+     * Returns whether clients would have another load balancer to go to if the one with the given {@code id} stopped.
+     */
     boolean canSpare(String id, long now) {
         return latest.values().stream()
                 .anyMatch(other -> !other.from().id().equals(id)
@@ -156,7 +161,10 @@ final class LiveBalancers {
                         && now - other.nanos() <= SILENCE_NANOS);
     }
 
-    /** Returns whether the member needs heartbeats from all other load balancers. */
+    /**
+     * Returns whether the member with the given {@code id} publishes DNS records, and must therefore be sent
+     * heartbeats.
+     */
     boolean watches(String id) {
         Received member = latest.get(id);
         return member != null && member.heartbeat().duty() != DnsHeartbeat.Duty.NONE;
@@ -178,8 +186,8 @@ final class LiveBalancers {
     }
 
     /**
-     * Returns how long this load balancer should keep serving if it stops now, which is the maximum time requested by
-     * any member.
+     * Returns how long this load balancer should keep serving after it leaves DNS, so that resolver caches can expire.
+     * Each name server states a time in its heartbeats, and the longest applies.
      */
     long stopWaitMillis() {
         return latest.values().stream()

@@ -45,7 +45,10 @@ public final class RecordUpdater {
     private Set<InetAddress> written = Set.of();
 
     private long triedNanos;
-    /** Counts write attempts. It starts at 0, increases with each failure, and is set to 1 by a successful write. */
+    /**
+     * Determines the backoff before the next write. It is 0 before the first write and 1 after a success, and each
+     * failure adds 1.
+     */
     private int attempts;
 
     private final Problems problems = new Problems();

@@ -32,8 +32,10 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * The records of the zone for which the server is authoritative. Any {@code _acme-challenge.DOMAIN} name outside this
- * zone is treated as a separate zone, so that a domain can delegate just that name. Not thread-safe.
+ * The DNS records that the built-in name server answers from. Not thread-safe.
+ *
+ * <p>Besides the configured zone, the server answers for any name of the form {@code _acme-challenge.DOMAIN}, treating
+ * it as a zone of its own. A domain hosted elsewhere can thus delegate just its ACME challenges to this server.
  */
 final class Zone {
     /** TTL for the records of explicitly configured name servers, which do not change as load balancers come and go. */
@@ -53,11 +55,11 @@ final class Zone {
     /** Names that resolve to the load balancers. */
     private final Set<Name> balanced = new HashSet<>();
     /**
-     * All names that have records, plus their ancestors up to the apex. These names must not return NXDOMAIN (RFC
-     * 8020).
+     * The names that have address records, and all their parent names within the zone. A parent name counts as existing
+     * even without records, so it must not get NXDOMAIN (RFC 8020).
      */
     private final Set<Name> existing = new HashSet<>();
-    /** The parent name of each wildcard. */
+    /** The wildcard names without their first label, such as {@code example.com} for {@code *.example.com}. */
     private final Set<Name> aboveWildcards = new HashSet<>();
     /**
      * The records from the configuration, by name. Their parent names are included with an empty list.
@@ -76,8 +78,8 @@ final class Zone {
     Zone(DnsConfig.Server config, Duration ttl, List<InetAddress> own, RandomGenerator random) {
         this.apex = name(config.zone());
         this.ttlSeconds = ttl.toSeconds();
-        // Use a short TTL for the NS record if no name servers are configured. The record then lists only this server.
-        // While resolvers cache it, they ignore any other servers listed in the parent zone.
+        // If no name servers are configured, our NS record lists only this server. Give it a short TTL in that case,
+        // because resolvers that have cached it ignore any other servers listed in the parent zone.
         this.serverTtlSeconds = config.nameServers().isEmpty() ? ttlSeconds : SERVER_TTL_SECONDS;
         this.ipv4 = new AddressPool(config, random);
         this.ipv6 = new AddressPool(config, random);
@@ -231,8 +233,9 @@ final class Zone {
     }
 
     /**
-     * Returns whether a wildcard matches the name. Only a wildcard directly below the closest existing ancestor applies
-     * (RFC 4592, 3.3.1).
+     * Returns whether a wildcard in the zone matches {@code name}. An existing name in between blocks the match (RFC
+     * 4592, 3.3.1). For example, {@code *.example.com} does not match {@code a.b.example.com} if {@code b.example.com}
+     * exists.
      */
     private boolean matchesWildcard(Name name) {
         if (aboveWildcards.isEmpty()) {

@@ -52,8 +52,10 @@ final class ChangeLog {
     }
 
     /**
-     * Returns the document snapshot {@code known}, updated with all later changes in the database. If the change log no
-     * longer contains the last change in {@code known}, all documents are read again.
+     * Returns an up-to-date snapshot of the configuration documents.
+     *
+     * <p>Normally, only the changes made since the snapshot {@code known} are read. But the database may no longer have
+     * the change at which that snapshot was taken, for example after a failover. All documents are then read again.
      *
      * @return {@code known} itself if nothing has changed
      */
@@ -165,7 +167,7 @@ final class ChangeLog {
     }
 
     /**
-     * Returns the revision with its content in the compact form that load balancers write, or empty if the content
+     * Returns a copy of {@code revision} with the whitespace removed from its JSON content, or empty if the content
      * cannot be parsed.
      */
     static Optional<Revision> compact(Revision revision) {
@@ -197,10 +199,11 @@ final class ChangeLog {
     }
 
     /**
-     * Commits an edit.
+     * Writes an edit of a configuration document to the database, and commits it.
      *
      * @param content the new content, without whitespace
-     * @param seen the last serial that the caller has seen; nothing is written if the document has changed since
+     * @param seen the serial number of the last change that the caller has read. If someone has changed the document
+     *     since then, nothing is written
      * @param lockWait how long to wait for other writers
      * @return the document's latest change, or empty if the document was changed after {@code seen}
      */

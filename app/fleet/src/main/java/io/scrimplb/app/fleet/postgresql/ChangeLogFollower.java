@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes a {@link PollSchedule} using two workers. One worker waits for notifications on a dedicated connection,
- * while the other reads the change log and sends probes. Thread-safe.
+ * Watches the database for configuration changes. One thread waits for PostgreSQL notifications on a dedicated
+ * connection. Another reads the changes and sends test notifications, at the times that a {@link PollSchedule} chooses.
+ * Thread-safe.
  */
 final class ChangeLogFollower {
     private static final String CHANGES = "scrimp_changes";
@@ -51,8 +52,8 @@ final class ChangeLogFollower {
     private Worker.Scheduled next = Worker.Scheduled.NONE;
 
     /**
-     * Number of connection attempts since the last notification. The connection that received that notification counts
-     * as the first attempt. Accessed only on the listener thread.
+     * Determines the backoff before reconnecting to listen for notifications. It grows each time the connection fails,
+     * and is reset when a notification arrives. Accessed only on the listener thread.
      */
     private int attempts = 1;
 

@@ -21,7 +21,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Keeps this load balancer's mirror of the database documents up to date, and saves edits. Thread-safe. */
+/**
+ * Keeps an up-to-date copy of the database's configuration documents in memory, and writes edits to the database.
+ * Thread-safe.
+ */
 final class DatabaseDocuments implements PeerExchange.Store {
     /**
      * Number of revisions per document that the API shows. As with the embedded store, this is the current revision
@@ -48,14 +51,15 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private volatile long lastRead = Long.MIN_VALUE;
 
     /**
-     * Remembers that reading the documents ran out of memory. Maps the change log position of that attempt to its error
-     * message. Each attempt takes seconds, so the read is not retried until the position changes.
+     * Set when the database has more documents than this load balancer has memory for. The single entry maps the
+     * database's latest change to the error message. Reading that many documents takes seconds, so it is not tried
+     * again until the database changes.
      */
     private volatile Map<Mirror.Position, String> unfit = Map.of();
 
     /**
-     * @param copy the file of the last good copy, for messages
-     * @param changed called on any thread when the mirror has changed; must not block
+     * @param copy the path of the on-disk copy of the documents; used only in error messages
+     * @param changed called on any thread when a database read has changed the documents; must not block
      */
     DatabaseDocuments(StoreConfig config, Database database, ChangeLog log, Path copy, Runnable changed) {
         this.log = log;
@@ -70,8 +74,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
     }
 
     /**
-     * Installs a saved copy of the documents and starts watching the database for changes. Waits until the first read
-     * has succeeded or failed.
+     * Starts watching the database for changes, using the documents in {@code saved} until it responds. Blocks until
+     * the first read has succeeded or failed, but no longer than {@code limit}.
      */
     void start(Mirror saved, Duration limit) {
         mirror.set(saved);
@@ -157,8 +161,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
         if (stillUnfit != null) {
             throw new SQLException(stillUnfit);
         }
-        // On the first read after startup, reload all documents if the saved copy lists any as rejected. Scrimp may
-        // have been upgraded to a release that accepts them.
+        // If the copy loaded from disk marks any document as invalid, read and validate all documents again, once after
+        // startup. Scrimp may have been upgraded to a release that accepts that document.
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
         Mirror read = failure.isPresent() ? log.readFirst(open, base) : log.read(open, base);

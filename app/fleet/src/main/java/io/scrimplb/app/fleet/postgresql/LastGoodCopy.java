@@ -18,28 +18,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An on-disk copy of the documents, which lets a load balancer start without the database. The file has a header line
- * with the log position, followed by one line per document. Not thread-safe, except for {@link #problem}.
+ * An on-disk copy of the configuration documents, which lets a load balancer start without the database. Not
+ * thread-safe, except for {@link #problem}.
  *
- * <p>If there are many documents, recent changes are written to a separate changes file of the same format, which
- * refers to the main file as its base.
+ * <p>The main file has a header line that identifies the latest change, followed by one line per document. To avoid
+ * rewriting a large file for every edit, recently changed documents go into a second file of the same format.
  */
 final class LastGoodCopy {
     private static final String FILE = "documents.jsonl";
     private static final String CHANGES = "changes.jsonl";
 
     /**
-     * Maximum number of documents in the changes file. The main file is rewritten when the changes reach this number or
-     * a tenth of all documents.
+     * Limits how many changed documents are saved incrementally, in {@code changes.jsonl}. Once this many have changed,
+     * or a tenth of all documents, the full copy is rewritten instead.
      */
     private static final int MAX_CHANGES = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(LastGoodCopy.class);
 
     /**
-     * The first line of a file.
+     * The header line of a file of saved documents.
      *
-     * @param base identifies the contents of the main file; present only in the changes file
+     * @param base in the file of incremental changes, identifies the version of the full copy to which they apply;
+     *     empty in the full copy itself
      */
     private record Head(@JsonUnwrapped Mirror.Position position, long digest, Optional<String> base) {
         Head(Mirror mirror, Optional<String> base) {
@@ -50,7 +51,7 @@ final class LastGoodCopy {
     private final StateDirectory directory;
     private Optional<Mirror> written = Optional.empty();
 
-    /** The contents of the main file. */
+    /** The documents as of the last full save. An incremental save writes only those that differ from these. */
     private Mirror base = Mirror.EMPTY;
 
     private volatile Optional<Problem> problem = Optional.empty();
@@ -85,8 +86,8 @@ final class LastGoodCopy {
     }
 
     /**
-     * Returns {@code onto} updated with the documents in a file. A changes file is ignored if it was written for a
-     * different version of the main file, which can happen after a crash.
+     * Reads the documents in {@code file} and applies them on top of the snapshot {@code onto}. If the file holds
+     * incremental changes to some other snapshot, as can happen after a crash, {@code onto} is returned unchanged.
      */
     private static Mirror read(Path file, Mirror onto) throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(file)) {
@@ -112,7 +113,7 @@ final class LastGoodCopy {
         return text.toString();
     }
 
-    /** Brings the files up to date. */
+    /** Saves the documents in {@code mirror} to disk, unless they have been saved already. */
     void write(Mirror mirror) {
         if (written.equals(Optional.of(mirror))) {
             return;

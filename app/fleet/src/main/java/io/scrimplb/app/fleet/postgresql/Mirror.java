@@ -12,18 +12,24 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** An immutable snapshot of all documents at a given position in the change log. */
+/**
+ * An immutable in-memory snapshot of all configuration documents in the database, as they were after a particular
+ * change.
+ */
 final class Mirror {
     /** Number of recently deleted documents that are kept so that they can be restored. */
     static final int MAX_DELETED = 1_000;
 
     /**
-     * Maximum number of documents, which is twice the database's own limit. It guards against a load balancer or table
-     * owner that bypasses that limit.
+     * Maximum number of documents held in memory. The database normally allows only half as many. This is a safeguard
+     * in case a peer sends more, or the owner of the tables bypasses the database's limit.
      */
     static final int MAX_ENTRIES = 40_000;
 
-    /** Maximum total size of all documents. Serves the same purpose as {@link #MAX_ENTRIES}. */
+    /**
+     * Maximum total size of all documents, in characters. Like {@link #MAX_ENTRIES}, it keeps an oversized
+     * configuration from exhausting memory.
+     */
     static final long MAX_CHARS = 16_000_000;
 
     static final Mirror EMPTY = new Mirror(Position.START, new Builder());
@@ -100,7 +106,8 @@ final class Mirror {
     }
 
     /**
-     * Returns true if this mirror has documents and {@code other} contains none of them, not even as deleted entries.
+     * Returns whether {@code other} has no trace of any document in this snapshot, not even a record of its deletion.
+     * That suggests that it comes from a different or wiped database. Always false if this snapshot is empty.
      */
     boolean isUnknownTo(Mirror other) {
         return !entries.isEmpty() && entries.keySet().stream().noneMatch(other.entries::containsKey);
@@ -178,7 +185,10 @@ final class Mirror {
             return new Mirror(position, this);
         }
 
-        /** Builds the mirror, or returns empty if it does not have the expected digest. */
+        /**
+         * Builds the snapshot and verifies it. Returns empty if the checksum of its documents differs from {@code
+         * digest}.
+         */
         Optional<Mirror> build(Position position, long digest) {
             return Optional.of(build(position)).filter(mirror -> mirror.digest() == digest);
         }

@@ -32,17 +32,24 @@ import org.slf4j.LoggerFactory;
  * <p>Times are {@link Worker#millis}. Must be used only on the worker thread.
  */
 final class PeerExchange {
-    /** How long to wait for a database read before fetching changes from a peer. */
+    /**
+     * When a peer reports a configuration change that we lack, we try for this long to get it from the database before
+     * fetching it from the peer.
+     */
     static final long GRACE_MILLIS = 300;
 
-    /** Interval for resending the local position, because messages may be lost. */
+    /**
+     * How often to tell the peers again which configuration change this load balancer applied last, in case a message
+     * was lost.
+     */
     static final long REPEAT_MILLIS = 5_000;
 
     /** How long to wait for another load balancer to send one page of documents. */
     static final long PAGE_MILLIS = 2_000;
 
     /**
-     * Maximum number of characters of entries per message, below the message limit of 65,536. Any single entry fits.
+     * Maximum size of one page of documents sent to a peer, in characters. It stays below the message limit of 65,536,
+     * and is enough for any single document.
      */
     static final int PAGE_CHARS = 60_000;
 
@@ -51,7 +58,7 @@ final class PeerExchange {
     /** A load balancer's report of the latest change that it has applied, and of whether it has database access. */
     record Progress(Mirror.Position position, boolean connected) {}
 
-    /** Requests the documents that have changed after a serial. */
+    /** Asks a peer for the documents whose latest change has a serial number greater than {@code after}. */
     record PageRequest(long after) {}
 
     /**
@@ -68,10 +75,10 @@ final class PeerExchange {
         Mirror mirror();
 
         /**
-         * Replaces the local documents with a peer's snapshot if the snapshot is newer. An older snapshot is accepted
-         * too if the latest local change is one that the database has lost, for example in a failover.
+         * Replaces the local documents with a peer's snapshot, {@code other}. Normally, the snapshot must be newer than
+         * the local one. It may be older if the purpose is to undo a change that the database has lost in a failover.
          *
-         * @param lost the change log position of the lost change
+         * @param lost the change to undo; ignored unless it is still the latest local change
          * @return whether the documents were replaced
          */
         boolean adopt(Mirror other, Mirror.Position lost);
@@ -101,8 +108,8 @@ final class PeerExchange {
         private final boolean whole;
         private final Mirror.Builder entries;
         /**
-         * Normally {@code START}. If the database has lost our latest change, for example in a failover, this is the
-         * position of that change, which the transfer will undo.
+         * The local change that this transfer is meant to undo, because the database has lost it, for example in a
+         * failover. It is {@code START} for an ordinary transfer, which only catches up.
          */
         private final Mirror.Position lost;
 
@@ -128,9 +135,8 @@ final class PeerExchange {
 
     private final Map<String, Peer> peers = new HashMap<>();
     /**
-     * The IDs of peers that have no database access and report a change that this load balancer lacks. The next
-     * database read shows whether we were just behind, or the database has lost that change. The peer is then removed
-     * from this set.
+     * The IDs of peers that may be using a change that the database has lost in a failover. Each has reported a change
+     * that we lack, and cannot reach the database itself. We check on their behalf after our next database read.
      */
     private final Set<String> unverified = new HashSet<>();
 
@@ -154,7 +160,10 @@ final class PeerExchange {
         positions.open();
     }
 
-    /** Returns the serial that each peer has applied, keyed by member ID. Peers that have not reported are omitted. */
+    /**
+     * Returns the serial number of the latest configuration change that each peer has applied, keyed by member ID.
+     * Peers that have not reported one are omitted.
+     */
     Map<String, Long> serials() {
         Map<String, Long> serials = new HashMap<>();
         peers.forEach((id, peer) -> serials.put(id, peer.serial()));
@@ -167,7 +176,8 @@ final class PeerExchange {
     }
 
     /**
-     * Sends position updates and advances transfers. Call this after every change and several times per second.
+     * Tells the peers which configuration change this load balancer applied last, and starts fetching newer changes
+     * from a peer if necessary. Call this after every change and several times per second.
      *
      * @param inForce the latest change applied locally
      * @param connected whether this load balancer can use the database
@@ -211,10 +221,10 @@ final class PeerExchange {
     }
 
     /**
-     * Selects a peer from which to fetch newer changes.
+     * Selects a peer from which to fetch configuration changes that we lack.
      *
-     * <p>A peer is skipped if it is still ahead although we have read the database since its report. Its extra changes
-     * are then no longer in the database, for example after a failover, and must not be copied.
+     * <p>Only reports that arrived after our last database read count. A change reported earlier should have shown up
+     * in that read. If it did not, the database has lost it, for example in a failover, and it must not be copied.
      */
     private Optional<String> source(long now) {
         return peers.entrySet().stream()
@@ -256,8 +266,9 @@ final class PeerExchange {
                 && !sentConnected
                 && position.serial() <= own
                 && !position.equals(store.mirror().position())) {
-            // Send our change log position to the peers again. This peer has database access and yet lacks our latest
-            // change, so the database may have lost it. On receiving our position, the peer checks that and tells us.
+            // This peer can read the database and yet lacks our latest change, so the database may have lost that
+            // change. We cannot reach the database to check. Force our position to be sent again, which makes the peer
+            // check for us.
             positions.withdraw();
         }
         if (lacks(position)) {
@@ -275,8 +286,9 @@ final class PeerExchange {
     }
 
     /**
-     * Sends the page of documents that follows serial {@code after}. A document that changes between pages gets a
-     * higher serial and is sent again.
+     * Returns the next page of documents for a peer, ordered by the serial number of their latest change and starting
+     * above {@code after}. A document that is edited during the transfer gets a higher number, and so appears again on
+     * a later page.
      */
     private Page pageAfter(long after) {
         Mirror mirror = store.mirror();
@@ -297,8 +309,10 @@ final class PeerExchange {
     }
 
     /**
-     * Adds a received page of documents to a transfer. Returns false if the documents cannot be used, or are older than
-     * the position that the sender reported earlier.
+     * Handles a page of documents from a peer. Requests the next page, or installs the documents if this was the last
+     * one.
+     *
+     * @return false if the transfer has failed, because the documents are unusable or older than the peer had reported
      */
     private boolean addPage(Transfer running, Page page) {
         String from = running.from;

@@ -1,9 +1,13 @@
 package io.scrimplb.app.fleet.postgresql;
 
 /**
- * Decides when to read the database's change log and when to send a probe, which is a test notification. Notifications
- * count as working only after a probe sent on the query connection has arrived on the listening connection. Uses no
- * thread or clock; times are monotonic milliseconds. Not thread-safe.
+ * Decides when to read configuration changes from the database. While PostgreSQL notifications work, reads happen on
+ * demand; otherwise, the database is polled.
+ *
+ * <p>To find out whether they work, the load balancer regularly sends itself a test notification, called a
+ * <em>probe</em>, from a second connection.
+ *
+ * <p>Uses no thread or clock; times are monotonic milliseconds. Not thread-safe.
  */
 final class PollSchedule {
     /** Retry delay after a failed read. */
@@ -15,7 +19,7 @@ final class PollSchedule {
     enum Step {
         READ,
         PROBE,
-        /** The probe was not received: replace the listening connection. */
+        /** Reopen the connection that listens for notifications, because a test notification did not arrive in time. */
         LISTEN_AGAIN,
         WAIT
     }
@@ -81,7 +85,10 @@ final class PollSchedule {
         readAt = Math.min(readAt, now + RETRY_MILLIS);
     }
 
-    /** Called when a new connection has started listening. Schedules an immediate probe. */
+    /**
+     * Called when a new database connection has started listening for notifications. Schedules an immediate test that
+     * they arrive.
+     */
     void listening(long now) {
         probeAt = now;
     }
@@ -105,7 +112,10 @@ final class PollSchedule {
         broken = false;
     }
 
-    /** Called when the listening connection has failed or a probe could not be sent. */
+    /**
+     * Falls back to polling the database. Called when the connection that listens for notifications fails, or a test
+     * notification does not get through.
+     */
     void pushFailed(long now) {
         if (pushes) {
             // Notifications have just stopped working. Read immediately to find out whether the whole database is down.

@@ -70,15 +70,15 @@ public final class PostgresStore implements ConfigStore {
 
     private static final Duration START_WITHOUT_COPY = Duration.ofSeconds(30);
     /**
-     * Delay before logging the fallback to polling. Every database restart briefly interrupts notifications, which
-     * should not trigger a warning about firewalls.
+     * How long database notifications must stay broken before a warning is logged. Every database restart interrupts
+     * them briefly, which does not deserve a warning.
      */
     private static final long QUIET_PULL_MILLIS = 5_000;
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
     private static final Logger LOG = LoggerFactory.getLogger(PostgresStore.class);
 
-    /** A committed change whose author waits until all load balancers have it. */
+    /** A {@code save} call that has committed its change, and is now waiting for all load balancers to apply it. */
     private record PendingSave(ChangeLog.Change change, long deadline, CompletableFuture<SaveResult> result) {}
 
     private final Duration pullInterval;
@@ -91,7 +91,10 @@ public final class PostgresStore implements ConfigStore {
     private final Roster roster;
 
     private final List<Consumer<Configuration>> listeners = new ArrayList<>();
-    /** The mirror last passed to the listeners. Written while holding the {@code listeners} lock. */
+    /**
+     * The snapshot of the configuration that was last passed to the listeners. Written while holding the {@code
+     * listeners} lock.
+     */
     private volatile Mirror published = Mirror.EMPTY;
 
     // Accessed only on the store's worker thread.
@@ -188,10 +191,7 @@ public final class PostgresStore implements ConfigStore {
         }
     }
 
-    /**
-     * Returns whether the documents have been loaded from the database, the disk or a peer. Also true if loading
-     * succeeded but there are no documents.
-     */
+    /** Returns whether a configuration, even an empty one, has been loaded from the database, the disk or a peer. */
     private boolean hasCopy() {
         return restored
                 || caughtUp
@@ -224,8 +224,9 @@ public final class PostgresStore implements ConfigStore {
     }
 
     /**
-     * Returns whether this store has the latest available configuration. If the database is unavailable, the peers'
-     * configuration counts as the latest. If no peer responds either, the on-disk copy does.
+     * Returns whether this load balancer has the newest configuration that it can get. That is the case if the last
+     * database read succeeded. Without the database, it must have caught up with all peers that respond. If none does,
+     * the on-disk copy is enough.
      */
     private boolean hasLatest() {
         if (documents.failure().isEmpty()) {

@@ -34,7 +34,8 @@ public final class StoreMaintenance {
     private StoreMaintenance() {}
 
     /**
-     * Atomically adds the revisions that are missing from the database.
+     * Copies the configuration documents and their history from the embedded store to the database, in one transaction.
+     * Revisions that the database already has are skipped.
      *
      * @param owner a connection whose role owns the tables
      * @throws StoreException if a document has a conflict, is invalid, or was changed in both stores
@@ -132,7 +133,8 @@ public final class StoreMaintenance {
     }
 
     /**
-     * Merges the documents of the database into the files, with as much history as the embedded store keeps.
+     * Copies the configuration documents from the database into the embedded store, merging them with what is there.
+     * Each keeps as much history as the embedded store allows.
      *
      * @throws StoreException before anything is written, if a document is not valid or there are too many
      */
@@ -179,8 +181,8 @@ public final class StoreMaintenance {
         Map<String, String> newIds = new HashMap<>();
         List<Revision> revisions = new ArrayList<>();
         List<String> replaced = new ArrayList<>();
-        // Mark revisions in the files as replaced if they predate the database's oldest revision. Pruning may have
-        // removed the revisions that linked them, and they would then look like conflicts.
+        // The embedded store may have revisions that are older than any left in the database. Mark them as superseded.
+        // If the revisions in between have been pruned, the old ones would otherwise look like conflicting edits.
         Revision oldest = history.get(0);
         for (Revision before : files.revisions(key)) {
             if (before.number() < oldest.number() && !before.time().isAfter(oldest.time())) {

@@ -39,21 +39,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a child announces to its parents: one endpoint for each version of each application that it serves.
+ * The applications that this load balancer announces to its parents, the load balancers above it in a tree. To a
+ * parent, each version of an application looks like a single endpoint, however many backends run it.
  *
- * @param problems what is left out or cannot be served, and why
+ * @param problems explains which applications could not be fully announced or served
  */
 public record BranchAnnouncement(List<Application> applications, List<Problem> problems) {
 
     /**
-     * The upper limit for the announced {@link Application#weight}. The limit does not distort balancing, because
-     * parent load balancers use the uncapped weight in the announced {@code Branch}.
+     * Upper limit for the {@link Application#weight} field in an announcement. Capping it does not affect balancing,
+     * because parent load balancers read the real weight from the {@code Branch} field.
      */
     private static final int MAX_PLAIN_WEIGHT = 1_000;
 
     /**
-     * The weight of an application whose responses the load balancer generates itself. It equals the default weight of
-     * one endpoint.
+     * The weight announced for an application that has no endpoints, because the load balancer answers its requests
+     * itself. It equals the default weight of one endpoint.
      */
     private static final int RESPONDER_WEIGHT = 100;
 
@@ -98,7 +99,10 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
      */
     public record EndpointName(String application, String member, String address) {}
 
-    /** Returns the state of every endpoint whose state is worse than {@code FIT}. */
+    /**
+     * Returns the state of each endpoint that is unhealthy or out of service. Endpoints that are not in the map are
+     * {@code FIT}.
+     */
     public static Map<EndpointName, Fitness> unfit(Collection<UpstreamCondition> conditions) {
         Map<EndpointName, Fitness> unfit = new HashMap<>();
         for (UpstreamCondition condition : conditions) {
@@ -114,9 +118,11 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
+     * Builds the announcement that tells the parent load balancers about the applications in {@code served}.
+     *
      * @param self this load balancer as a member of its own cluster
-     * @param ports the result of {@link ParentPorts#ports}
-     * @param unfit the result of {@link #unfit}
+     * @param ports the port at which parents reach each application version, from {@link ParentPorts#ports}
+     * @param unfit the endpoints that are unhealthy or out of service, from {@link #unfit}
      */
     public static BranchAnnouncement of(
             Member self,
@@ -243,8 +249,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Computes the value of {@link Branch#path}. Each endpoint may be reached through a chain of load balancers. This
-     * method takes the longest chain and appends this load balancer. Ties are broken deterministically.
+     * Returns the longest chain of load balancers between the application's backends and this load balancer, which is
+     * listed last. The chain is announced to the parents as {@link Branch#path}. Ties are broken deterministically.
      */
     private static List<String> path(ExportedUpstream application, Member self) {
         List<String> path = new ArrayList<>(application.versions().stream()
@@ -258,8 +264,9 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Summarizes the endpoints of one application version for the parent load balancers. Only the endpoints in the
-     * healthiest state are counted. Returns empty if no endpoint is in service.
+     * Sums up the number and weight of a version's endpoints, which parent load balancers see as a single endpoint.
+     * Only the healthiest count: with two healthy endpoints and a failed one, the result is two. Returns empty if all
+     * are draining or disabled.
      */
     private static Optional<Branch> branch(
             ExportedUpstream application,

@@ -32,7 +32,10 @@ public final class ParentAddresses {
 
     static final Duration KEEP = Duration.ofMinutes(10);
 
-    /** Maximum number of retained addresses of departed parents. The oldest address is evicted first. */
+    /**
+     * Maximum number of addresses remembered for parent load balancers that have left the cluster. The oldest is
+     * forgotten first.
+     */
     static final int MAX_GONE = 64;
 
     private Set<InetAddress> present;

@@ -43,31 +43,44 @@ public final class ParentPorts {
     /** Maximum number of ports in use, which is the number of applications that fit in one announcement. */
     static final int MAX_PORTS = WireLimits.APPLICATIONS;
 
-    /** Maximum number of ports reserved for removed versions. The oldest reservation is released first. */
+    /**
+     * Maximum number of ports that stay reserved for application versions that are no longer served. The oldest
+     * reservation is released first.
+     */
     static final int MAX_KEPT = 200;
 
     /**
-     * Minimum time that a removed version's port stays open, so that parents get responses until they learn of the
-     * change.
+     * Minimum time that a port stays open after its application version has gone. Parent load balancers keep sending
+     * requests to the port until they learn of the change.
      */
     static final Duration LINGER = Duration.ofSeconds(10);
 
-    /** How long a removed version's port stays reserved. */
+    /**
+     * After an application version has gone, its port is not given to another one for this long. A parent load balancer
+     * with outdated information would otherwise reach the wrong application.
+     */
     static final Duration KEEP = Duration.ofMinutes(10);
 
     private static final String LISTENER = "parents-";
 
-    /** @param version empty for unversioned endpoints */
+    /**
+     * Identifies the application version to which a port leads.
+     *
+     * @param version empty for unversioned endpoints
+     */
     public record Key(String application, String version) {}
 
     private static final class Slot {
 
         private final int port;
 
-        /** The application as it was last served; null if only an earlier run of this process served it. */
+        /**
+         * The application to which this port leads, or last led. Null if the port was restored from disk and the
+         * application has not appeared since the restart.
+         */
         private @Nullable ExportedUpstream served;
 
-        /** When the version was removed, or null while it is served. */
+        /** When this port's application version stopped being served, or null if it still is. */
         private @Nullable Instant goneSince;
 
         Slot(int port) {
@@ -82,15 +95,19 @@ public final class ParentPorts {
     private final PortRange range;
     private final InetAddress address;
 
-    /** The allocated ports. The slots of removed versions are ordered oldest first. */
+    /**
+     * The port allocated to each application version. When a version stops being served, its entry moves to the end, so
+     * that unused ports can be released oldest first.
+     */
     private final Map<Key, Slot> slots = new LinkedHashMap<>();
 
     /** Ports that could not be bound, each with the time of the failure. */
     private final Map<Integer, Instant> busy = new HashMap<>();
 
     /**
-     * @param address where the ports listen
-     * @param before the ports of an earlier run of this process
+     * @param address the local address to which the ports are bound
+     * @param before the ports that were allocated before the last restart, which parent load balancers may still be
+     *     using
      */
     public ParentPorts(PortRange range, InetAddress address, Map<Key, Integer> before) {
         this.range = range;
@@ -103,9 +120,10 @@ public final class ParentPorts {
     }
 
     /**
-     * Adds the listeners for parents to a spec. A version gets no listener if no port is available.
+     * Returns {@code spec} with an extra listener for each application version, to which parent load balancers send
+     * their requests. A version gets no listener if no port is available.
      *
-     * @param fallback the certificate to use if the spec has none
+     * @param fallback the certificate for HTTPS listeners if {@code spec} has none
      */
     public ProxySpec extend(
             ProxySpec spec, List<ExportedUpstream> served, Supplier<CertificateSpec> fallback, Instant now) {
@@ -160,9 +178,9 @@ public final class ParentPorts {
         }
         listeners.add(new HttpListenerSpec(
                 name, at, protocol == ApplicationProtocol.HTTPS, OptionalInt.empty(), Optional.of(version)));
-        // If the application belongs to a tenant, accept only requests for the tenant's own hosts. A parent treats
-        // applications with the same name as one, even on different children. A tenant could otherwise get another
-        // application's requests by copying its name.
+        // A tenant is a backend with restricted permissions. For its applications, accept only requests for their own
+        // hosts. A parent load balancer pools all applications with the same name, so a tenant could otherwise get
+        // someone else's requests by copying the name.
         Set<String> hosts = application.tenant() == null
                 ? Set.of(Claims.ANY_DOMAIN)
                 : application.routes().keySet();
@@ -174,9 +192,8 @@ public final class ParentPorts {
         served.forEach(application -> application.versions().stream()
                 .limit(Branch.MAX_VERSIONS)
                 .forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
-        // Release a port that was reserved for parents if a client listener now wants it, but only if it is closed.
-        // Parents may still be sending requests to an open port, and a backend could steal them by choosing it as its
-        // listen-port.
+        // If an ordinary listener wants one of our ports, give it up only if it is no longer open for parent load
+        // balancers. Otherwise, a backend could steal the parents' requests by choosing that port as its listen-port.
         slots.values().removeIf(slot -> !slot.isOpen(now) && ofClients.contains(slot.port));
         retire(wanted.keySet(), now);
         Set<Integer> taken = new HashSet<>(ofClients);

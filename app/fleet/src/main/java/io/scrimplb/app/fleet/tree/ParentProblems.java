@@ -43,12 +43,15 @@ final class ParentProblems {
         missing = found ? Optional.empty() : missing.or(() -> Optional.of(noParent()));
     }
 
-    /** Replaces the list of rejections reported by a parent. */
+    /** Records what {@code parent} has rejected in this load balancer's announcement, replacing its previous report. */
     void reported(Member parent, List<String> lines) {
         refusals.reported(parent, lines);
     }
 
-    /** Replaces the messages about applications that are not announced, and logs each new message. */
+    /**
+     * Records why some applications could not be announced to the parent load balancers. Replaces the previous list,
+     * and logs the problems that are new.
+     */
     synchronized void leftOut(List<Problem> problems) {
         leftOut.set(problems.stream().distinct().limit(MAX_LEFT_OUT).toList())
                 .begun()

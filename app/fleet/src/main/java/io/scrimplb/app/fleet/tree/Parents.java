@@ -49,22 +49,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins the parents' cluster as a backend, opens ports for the parents and announces the applications served on those
- * ports. Thread-safe.
+ * Connects this load balancer to its <em>parents</em>, the load balancers one level up in a tree. It joins their
+ * cluster as if it were a backend, announces its applications, and opens ports to which they forward requests.
+ * Thread-safe.
  */
 public final class Parents implements Feature {
 
     /**
-     * Minimum interval between checks for endpoint changes to announce to the parents. Random jitter makes the interval
-     * up to twice as long. Without jitter, two load balancers that are each other's parents could keep accepting and
-     * rejecting each other's announcements in lockstep forever.
+     * How often to check for changes to announce to the parent load balancers. A random delay of up to the same length
+     * is added.
+     *
+     * <p>The randomness matters if two load balancers are each other's parents. In lockstep, both could accept the
+     * other's applications, detect the loop, reject them, and start over forever.
      */
     private static final int POLL_MILLIS = 100;
 
-    /** How long the parents are given to switch to other children before this load balancer drains. */
+    /** At shutdown, how long to wait for the parent load balancers to stop sending requests here. */
     private static final Duration GOODBYE = Duration.ofSeconds(2);
 
-    /** Maximum number of attempts to find free ports for one spec. */
+    /**
+     * Maximum number of attempts to open the ports for the parent load balancers. If a chosen port is already in use,
+     * the next attempt picks another.
+     */
     private static final int BIND_TRIES = 10;
 
     private final ParentsConfig config;
@@ -79,7 +85,10 @@ public final class Parents implements Feature {
     private final DrainTracker drains = new DrainTracker();
     private final Worker worker = Worker.named("parents");
 
-    /** Used only on the control thread. Null before {@link #start}. */
+    /**
+     * The ports at which parent load balancers reach the applications. Used only on the control thread. Null before
+     * {@link #start}.
+     */
     private volatile @Nullable ParentPorts ports;
 
     private volatile ProxySpec inForce = ProxySpec.empty();
@@ -118,7 +127,11 @@ public final class Parents implements Feature {
      */
     private @Nullable String address;
 
-    /** @param known number of applications in the registry */
+    /**
+     * A snapshot of what this load balancer serves, from which the announcement to its parents is built.
+     *
+     * @param known the number of registered applications, including those that are not being served
+     */
     private record Served(
             List<ExportedUpstream> applications,
             Map<ParentPorts.Key, Integer> ports,
@@ -159,7 +172,10 @@ public final class Parents implements Feature {
         context.addProblems(this::problems);
     }
 
-    /** Joins the parents' cluster in the background. Must be called before the first spec is applied. */
+    /**
+     * Joins the cluster of the parent load balancers in the background. Must be called before the first call to {@code
+     * apply}.
+     */
     @Override
     public void start() throws StartException {
         SavedBranch before = file.read(text -> SavedBranch.parse(text, mark())).orElse(SavedBranch.NOTHING);
@@ -214,7 +230,10 @@ public final class Parents implements Feature {
         announced = null;
     }
 
-    /** Adds the parent ports to a spec and applies it. Must be called on the control thread. */
+    /**
+     * Configures the proxy with {@code spec}, plus the listeners to which parent load balancers connect. Must be called
+     * on the control thread.
+     */
     public List<SpecProblem> apply(ProxySpec spec) {
         ParentPorts table = Objects.requireNonNull(ports, "not joined");
         List<ExportedUpstream> applications = registry.served();
@@ -229,11 +248,11 @@ public final class Parents implements Feature {
     }
 
     /**
-     * Updates the applications announced to the parents if the registry has changed. Must be called on the control
-     * thread.
+     * Refreshes what is announced to the parent load balancers after the backends have changed. Must be called on the
+     * control thread.
      *
-     * <p>Reconfiguring the proxy does this too, but some changes leave the proxy's configuration as it is. An example
-     * is a change among the load balancers below this one.
+     * <p>{@code apply} does this too, but it runs only when the proxy's configuration changes. The parents must also
+     * hear of other changes, such as a new load balancer further down the tree.
      */
     public void follow() {
         Served before = served;

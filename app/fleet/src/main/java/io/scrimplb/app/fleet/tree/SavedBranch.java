@@ -10,9 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The state that a child saves to disk, so that it can serve its parents immediately after a restart.
+ * What a load balancer in a tree saves to disk, so that it can accept requests from its parent load balancers
+ * immediately after a restart.
  *
- * @param parents the parents' addresses
+ * @param parents the addresses from which the parents connect
  * @param ports the port allocated to each application version
  */
 public record SavedBranch(Set<InetAddress> parents, Map<ParentPorts.Key, Integer> ports) {

@@ -23,9 +23,9 @@ final class AddressProbe {
     private static final Duration LONGEST = Duration.ofSeconds(10);
 
     /**
-     * If another host answers more than this many probes for the virtual IP, an address conflict is reported. A host
-     * whose load balancer was killed also answers for a short time, but its kernel drops the address before this count
-     * is reached.
+     * An address conflict is reported once another host has answered more than this many probes for the virtual IP. A
+     * few answers are normal during a failover, because the kernel of a killed load balancer keeps the address for a
+     * moment.
      */
     private static final int LASTING_ANSWERS = 12;
 
@@ -54,7 +54,10 @@ final class AddressProbe {
         this.device = device;
     }
 
-    /** Starts a probe if the election wants one. Does not block. */
+    /**
+     * Starts checking whether another host is using the virtual IP, if {@code election} needs to know. Does not block;
+     * the result is passed to {@code election} later.
+     */
     void follow(VipElection election) {
         if (!election.wantsProbe()) {
             answers = 0;

@@ -29,8 +29,9 @@ final class FloatingIpHook {
     private boolean runsTake;
 
     /**
-     * @param thread runs one task at a time
-     * @param taken is called on that thread after each {@code take}, with its failure if there was one
+     * @param thread runs the hook program; must execute one task at a time
+     * @param taken called on that executor after each attempt to take the address. It receives the error, or empty on
+     *     success
      */
     FloatingIpHook(
             Path program,
@@ -61,9 +62,7 @@ final class FloatingIpHook {
         }
     }
 
-    /**
-     * Returns whether a {@code take} call is running or pending, and may therefore still move the address to this host.
-     */
+    /** Returns whether the hook program is moving the floating IP to this host, or is queued to do so. */
     synchronized boolean isTaking() {
         return runsTake || (due && wanted);
     }

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class KernelAddresses {
     private static final long LIFETIME_SECONDS = 2;
-    /** An address with a longer lifetime than this was not added by this program. */
+    /**
+     * Scrimp never adds an address with a longer lifetime than this. If the host already has the virtual IP with a
+     * longer one, it belongs to the host's own network configuration.
+     */
     private static final long MAX_OWN_SECONDS = 30;
 
     private static final Duration LONGEST = Duration.ofSeconds(10);
@@ -33,7 +36,10 @@ final class KernelAddresses {
 
     private final List<Address> addresses;
     private final String device;
-    /** The IPv6 addresses whose network already has a route through another address on the interface. */
+    /**
+     * The virtual IPv6 addresses that need no route of their own, because the interface already has a regular address
+     * in the same network.
+     */
     private final Set<Address> routed = new HashSet<>();
     /**
      * A long-running {@code ip -batch} process that extends the addresses' lifetime. That happens twice a second, so
@@ -84,8 +90,9 @@ final class KernelAddresses {
     }
 
     /**
-     * Makes the kernel advertise each new IPv6 address immediately. Duplicate address detection is disabled, because it
-     * takes up to 2 s and would fail while the old holder still has the address.
+     * Configures the kernel to announce an IPv6 address to the network as soon as it is added. This includes turning
+     * off duplicate address detection, which takes up to 2 s and would fail while another load balancer still has the
+     * virtual IP.
      */
     private void enableAdvertisements() throws IOException {
         set(device, "ndisc_notify", "1");
@@ -127,7 +134,10 @@ final class KernelAddresses {
         addFor(LIFETIME_SECONDS);
     }
 
-    /** Adds the addresses or updates their lifetime. They are assigned by the time this method returns. */
+    /**
+     * Assigns the virtual IPs to the network interface, and waits until that is done. The kernel removes them again
+     * after {@code seconds}, unless they are renewed.
+     */
     void addFor(long seconds) throws IOException {
         stopRenewing();
         findRoutes();
@@ -176,8 +186,9 @@ final class KernelAddresses {
     }
 
     /**
-     * Sends neighbor advertisements (RFC 4861, 7.2.6) by re-adding the addresses. The kernel advertises only new
-     * addresses that lack {@code nodad}.
+     * Tells the network that the virtual IPv6 addresses are on this host (RFC 4861, 7.2.6). The kernel sends such an
+     * advertisement only when an address is added without the {@code nodad} flag, so each address is deleted and added
+     * again that way.
      */
     void advertise() throws IOException {
         renew();
@@ -211,7 +222,10 @@ final class KernelAddresses {
         }
     }
 
-    /** Stops the renewal process and waits for it, so that a late renewal cannot override the next command. */
+    /**
+     * Ends the background {@code ip} process that keeps the virtual IPs from expiring. Waits for it to exit, because it
+     * could otherwise add back an address that the caller is about to remove.
+     */
     private void stopRenewing() {
         Program ip = renewals;
         renewals = null;
@@ -220,7 +234,7 @@ final class KernelAddresses {
                 ip.finish(LONGEST);
             }
         } catch (IOException e) {
-            // If the error matters, the next command will report it too.
+            // Ignore the failure. The caller runs "ip" again next, and a lasting error will recur there.
         }
     }
 

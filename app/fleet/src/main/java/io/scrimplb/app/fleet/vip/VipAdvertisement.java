@@ -31,8 +31,8 @@ record VipAdvertisement(
      * How much clients have used the virtual IP on one load balancer. If two load balancers have the address at once,
      * the one with more usage keeps it, so that fewer connections break.
      *
-     * @param bytes bytes received from clients since this load balancer took the address, or since another load
-     *     balancer stopped sending advertisements
+     * @param bytes bytes received from clients while holding the address. The count restarts when contact with a peer
+     *     is lost, so that it shows which side of a network split the clients are using
      * @param millis time since this load balancer took the address
      */
     record Use(long bytes, long millis) implements Comparable<Use> {

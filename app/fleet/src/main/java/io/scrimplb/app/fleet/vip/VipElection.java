@@ -38,39 +38,43 @@ final class VipElection {
     static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * A member is considered silent after six missed advertisements. This leaves half of the promised 3 s failover time
-     * for moving the address.
+     * Another load balancer is considered unreachable after six of its status messages in a row are missed. That takes
+     * 1.5 s, which leaves half of the promised 3 s failover time for moving the virtual IP.
      */
     static final long SILENCE_NANOS = 6 * TICK_NANOS;
 
-    /** How long the address stays reserved for a successor process on the same host. */
+    /**
+     * When the process that has the virtual IP is being replaced, the other load balancers wait this long for the new
+     * process before they take the address.
+     */
     static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /** Time limit for the operator's hook program, which moves a floating IP at the hosting provider. */
     static final long LONGEST_HOOK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * How often a member that has the virtual IP but cannot serve traffic briefly releases the address. This gives
-     * members that it cannot reach a chance to take over.
+     * If this load balancer has the virtual IP but cannot serve traffic, it briefly releases the address at this
+     * interval. A healthy peer that has lost contact with it can then find the address free, and take over.
      */
     private static final long OFFER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /**
-     * Number of unanswered network probes after which the virtual IP is considered free. Several are needed because a
-     * probe may be lost. A single probe is enough if the address's previous holder has only just stopped sending
-     * advertisements.
+     * The virtual IP is considered free after this many network probes in a row get no answer. Several are needed
+     * because a probe may be lost. To keep failover fast, one is enough just after the load balancer that had the
+     * address has gone silent.
      */
     private static final int SILENT_PROBES = 3;
 
     /**
-     * Number of unanswered network probes before a member that cannot serve traffic takes the virtual IP as a last
-     * resort. The number is high, to give any better-suited member time to take the address first.
+     * A load balancer that cannot serve traffic still takes the virtual IP as a last resort, once this many network
+     * probes have found the address unused. The number is high, so that any healthy load balancer gets there first.
      */
     private static final int LAST_RESORT_PROBES = 12;
 
     /**
-     * When the holder of the virtual IP announces it to the network again, in seconds after losing contact with another
-     * member. That member may have taken the address and then failed. The announcements bring the client traffic back.
+     * After losing contact with a peer, the load balancer that has the virtual IP announces it to the network again
+     * after these delays, in seconds. The peer may have taken the address too and then failed, and the announcements
+     * bring the client traffic back.
      */
     private static final List<Integer> REMINDERS = List.of(5, 15, 30);
 
@@ -88,8 +92,8 @@ final class VipElection {
         /**
          * Take the virtual IP back without announcing it to the network.
          *
-         * <p>This member cannot serve traffic, and had released the address to let an unreachable member take over. If
-         * that member did, an announcement would take the traffic away from it.
+         * <p>This load balancer is unhealthy, and had released the address so that a peer could take over. None seems
+         * to have done so. But if one did unnoticed, an announcement would pull the clients away from it.
          */
         RESUME,
         /**
@@ -112,7 +116,7 @@ final class VipElection {
     private final boolean probes;
     private final LongSupplier clientBytes;
     private final BooleanSupplier missesOthers;
-    /** The cluster addresses of the members whose advertisements have stopped arriving. */
+    /** The cluster addresses of the peers that share the virtual IP but have stopped sending status messages. */
     private final Set<InetSocketAddress> missing = new HashSet<>();
 
     private final Queue<Long> reminders = new ArrayDeque<>();
@@ -121,12 +125,18 @@ final class VipElection {
     private int claims;
     private Use use = Use.NONE;
     private long countedBytes;
-    /** Whether this member had the virtual IP the last time that another member's advertisements stopped arriving. */
+    /**
+     * Whether this load balancer already had the virtual IP when it last lost contact with a peer, as opposed to taking
+     * it afterwards.
+     */
     private boolean incumbent;
 
     private boolean offered;
 
-    /** Whether advertisements have stopped arriving from the member that last had the virtual IP. */
+    /**
+     * Whether the virtual IP seems to be abandoned: the load balancer that had it has gone silent, and no other is
+     * known to have taken over.
+     */
     private boolean orphaned;
 
     private long nextOffer;
@@ -135,8 +145,9 @@ final class VipElection {
     private long holderHeard;
     private boolean contested;
     /**
-     * When to announce the virtual IP again after another member has disappeared while running its hook program. That
-     * program may keep running and move the address away from this host. By this time it must have finished.
+     * Set if a peer disappears while its hook program is moving the virtual IP. The program may keep running and pull
+     * the address away from this host. This is the time at which its time limit ends, and the address should be
+     * announced again.
      */
     private OptionalLong strayHookEnds = OptionalLong.empty();
 
@@ -169,7 +180,8 @@ final class VipElection {
     }
 
     /**
-     * Starts with the virtual IP already assigned to this member, taking over from the previous process on this host.
+     * Makes this load balancer the holder of the virtual IP without an election. Used when this process replaces one on
+     * the same host that had the address.
      */
     void inherit(Use inherited, long now) {
         tickedNanos = now;
@@ -207,15 +219,18 @@ final class VipElection {
         // and released the address, leaving the network pointing at its host.
         contested |= before == null
                 || (before.advertisement().holds() && before.advertisement().fit() && !advertisement.holds());
-        // Also announce the virtual IP again if the sender took it between its last two advertisements, even if the
-        // sender has since released it.
+        // Also announce the virtual IP again if the sender has taken or announced it since its previous message. The
+        // network may still be sending the traffic there, even if the sender has released the address again.
         contested |= before != null && before.advertisement().claims() != advertisement.claims();
         // Announce the virtual IP again when the sender's hook program has finished, because the hosting provider gives
         // the address to the member whose hook finishes last.
         contested |= before != null && before.advertisement().taking() && !advertisement.taking();
     }
 
-    /** Returns whether the member is sending advertisements for this address. */
+    /**
+     * Returns whether the load balancer with the given {@code id} shares this virtual IP and has been heard from
+     * recently.
+     */
     boolean knows(String id) {
         return others.containsKey(id);
     }
@@ -225,7 +240,10 @@ final class VipElection {
         return others.values().stream().anyMatch(each -> each.advertisement().fit());
     }
 
-    /** Returns whether the caller should probe the network for the address and pass the result to {@link #probed}. */
+    /**
+     * Returns whether the election needs to know if another host is using the virtual IP. If so, the caller should
+     * probe the network and pass the result to {@link #probed}.
+     */
     boolean wantsProbe() {
         return probing;
     }
@@ -246,7 +264,8 @@ final class VipElection {
         fit = canServe;
         measureUse(pause);
         if (pause > SILENCE_NANOS / 2) {
-            // This process was paused, so missing advertisements do not mean that the other members have failed.
+            // This process was paused, which may be why it has not heard from the other load balancers. Give them time
+            // to report before taking the virtual IP.
             listen(now);
             if (holds && pause > SILENCE_NANOS && hasSuccessor()) {
                 holds = false;
@@ -281,8 +300,9 @@ final class VipElection {
     }
 
     /**
-     * Updates how much clients have used the virtual IP on this member. If two members have the address at once, these
-     * figures decide which one keeps it. They are frozen in that case, so that both members compare the same values.
+     * Updates how long this load balancer has had the virtual IP, and how much client traffic it has received. If two
+     * load balancers have the address at once, these figures decide which one keeps it. Counting stops during such a
+     * conflict, so that both compare the same values.
      */
     private void measureUse(long nanos) {
         long total = clientBytes.getAsLong();
@@ -297,8 +317,9 @@ final class VipElection {
     }
 
     private boolean isReminderDue(long now) {
-        // Announce the virtual IP again only if this member had it before losing contact with a peer, or has received
-        // client traffic since. Otherwise this member may be the one that is cut off.
+        // After losing contact with a peer, announce the virtual IP again only if it seems to belong here: either we
+        // had it before, or clients are reaching us. Otherwise we may be the ones who are cut off, and would disturb a
+        // working peer.
         return reminders.removeIf(due -> now - due >= 0) && fit && !missing.isEmpty() && (incumbent || use.bytes() > 0);
     }
 
@@ -318,18 +339,18 @@ final class VipElection {
     }
 
     private Step claim(String self, boolean draining, long now) {
-        // As a last resort, take the virtual IP even though this member cannot serve traffic. Allow this only shortly
-        // after the holder has disappeared. During that period, a holder that is still alive keeps announcing the
-        // address (see REMINDERS), which would undo a mistaken takeover.
+        // If the load balancer that had the virtual IP has disappeared, even an unhealthy one may take the address.
+        // Allow this only for a short time (see REMINDERS). If the old holder is in fact alive, it announces the
+        // address during that time, which undoes the mistake.
         boolean lastResort = orphaned && !fit && !draining && probes && !reminders.isEmpty();
-        // Check whether this member is first in line for the virtual IP. Skip the usual waiting period if it released
-        // the address only because it could not serve traffic, and has now recovered.
+        // Check whether this load balancer is first in line for the virtual IP. Normally it must listen for its peers
+        // for a while first. It need not wait if it gave up the address while unhealthy and has now recovered.
         boolean first = (fit || offered || lastResort)
                 && (now - listenUntil >= 0 || (fit && offered))
                 && others.values().stream().noneMatch(each -> goesFirst(each, self));
         int needed = lastResort ? LAST_RESORT_PROBES : now - holderHeard < 2 * SILENCE_NANOS ? 1 : SILENT_PROBES;
-        // Probe the network to check that the virtual IP is free. Skip this when taking over from a member that reports
-        // that it has the address but cannot serve traffic. That member would answer every probe and so block the
+        // Before taking the virtual IP, probe the network to check that it is unused. Skip this if we are taking over
+        // from an unhealthy peer that still has the address. That peer would answer every probe, and so block the
         // takeover forever.
         probing = first && probes && !hearsHolder() && silentProbes < needed;
         silentProbes = probing ? silentProbes : 0;

@@ -47,8 +47,8 @@ public final class VirtualIp implements Feature {
     private static final Logger log = LoggerFactory.getLogger(VirtualIp.class);
 
     /**
-     * Every fourth advertisement is sent to all load balancers. The rest go only to the load balancers that are known
-     * to share the virtual IP.
+     * Status messages normally go only to the load balancers known to share the virtual IP. Every fourth goes to all
+     * load balancers, so that those sharing the address can discover each other.
      */
     private static final int TICKS_PER_BROADCAST = 4;
 
@@ -61,7 +61,8 @@ public final class VirtualIp implements Feature {
      */
     private static final Set<Long> ANNOUNCEMENTS = Set.of(0L, 4L);
     /**
-     * How long to back off after a failure, so that another load balancer can take the address before this one retries.
+     * After failing to take the virtual IP, this load balancer waits this long before trying again. That gives another
+     * one the chance to take it.
      */
     static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
@@ -97,7 +98,10 @@ public final class VirtualIp implements Feature {
     private long startedNanos;
     private long ticks;
     private long ticksSinceTakeover = Integer.MAX_VALUE;
-    /** Whether the previous process on this host is still serving traffic on the address. */
+    /**
+     * Whether this process has taken over the virtual IP from the process that it replaces, but is not ready yet. It
+     * counts as healthy in the meantime, because the old process is still serving the clients.
+     */
     private boolean inheriting;
 
     private volatile boolean holds;
@@ -160,7 +164,11 @@ public final class VirtualIp implements Feature {
         topic.subscribe(worker, (from, advertisement) -> election.receive(from, advertisement, System.nanoTime()));
     }
 
-    /** @throws StartException if this host could not take the address */
+    /**
+     * Checks that this host is able to take the virtual IP, and joins the election for it.
+     *
+     * @throws StartException if the check fails, for example because a tool or a privilege is missing
+     */
     @Override
     public void start() throws StartException {
         try {
@@ -171,8 +179,8 @@ public final class VirtualIp implements Feature {
                 hook.check();
             }
         } catch (IOException e) {
-            // Fail with FAILED so that systemd restarts the process; it does not restart after a CONFIGURATION error.
-            // The network interface may simply not be up yet.
+            // The network interface may simply not be up yet, so a restart could help. Use the kind FAILED, because
+            // systemd does not restart the process after a CONFIGURATION error.
             throw new StartException(StartException.Kind.FAILED, "virtual-ip: " + e.getMessage());
         }
         worker.execute(() -> {
@@ -340,8 +348,8 @@ public final class VirtualIp implements Feature {
     }
 
     /**
-     * Offers the address to the other load balancers and waits up to 3 s for a takeover. If no load balancer can take
-     * it, the address is kept until {@link #close}.
+     * At shutdown, lets another load balancer take over the virtual IP, and waits up to 3 s for that. If none can, this
+     * host keeps the address until {@link #close}.
      */
     @Override
     public void leave() {

@@ -212,8 +212,8 @@ public final class AnnouncementResources {
                 .forEach(problems::add);
         List<String> urls =
                 routes.stream().filter(ServedRoute::open).map(ServedRoute::url).toList();
-        // A TCP application must have answered a probe. A UDP application is assumed to answer, because UDP ports are
-        // not probed.
+        // Decide whether to report the endpoint as responding. TCP requires a passed health check. UDP ports are never
+        // checked, so they are assumed to respond.
         boolean answers = lease.failure().isEmpty()
                 && (lease.answered().isPresent()
                         || !lease.application().protocol().usesTcp());

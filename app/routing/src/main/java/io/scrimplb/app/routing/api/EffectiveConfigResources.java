@@ -38,9 +38,10 @@ public final class EffectiveConfigResources {
     public static final String DEFINITIONS = "/api/v1/definitions";
 
     /**
-     * Where an application is defined.
+     * Describes an application and where it is defined.
      *
-     * @param definedIn one entry for each place, since several machines may have the same application
+     * @param definedIn the files, containers and other sources that define it. There can be several, because several
+     *     machines may run the same application
      */
     public record Definition(String name, List<String> routes, List<String> targets, List<Place> definedIn) {}
 
@@ -49,7 +50,9 @@ public final class EffectiveConfigResources {
      *     another machine, it names both the machine and the file or container
      */
     public record Place(Kind kind, String place) {
-        /** Tells a client how the definition can be changed. */
+        /**
+         * The kind of source that defines an application. It tells an API client where the definition can be edited.
+         */
         public enum Kind {
             /** Defined by the responding process or in its configuration file. */
             LOCAL,
@@ -238,7 +241,10 @@ public final class EffectiveConfigResources {
                         loaded.get().file().map(Object::toString).orElse("static-backends"), 0, 0);
     }
 
-    /** A tenant chooses its own name, which is therefore never shortened. */
+    /**
+     * Returns the name to show for a member's machine. Only the names of the operator's machines are shortened. A
+     * tenant can choose any name, so its name is shown in full.
+     */
     private static String machineName(MemberStatus member) {
         return isOperator(member) ? ClusterIdentity.displayName(member.host()) : member.host();
     }

@@ -88,7 +88,7 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
         }
     }
 
-    /** How an endpoint of the application {@code name} is chosen. */
+    /** Describes how the load balancer would choose among the endpoints of the application {@code name}. */
     public record Balancing(String name, String balance, String choice, int waiting, List<Endpoint> endpoints) {
         static Balancing of(UpstreamStep step, UnaryOperator<String> labels) {
             List<Endpoint> endpoints = step.endpoints().stream()

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * A route as clients use it.
+ * A route, expressed as the URL at which clients reach it.
  *
  * @param url such as {@code https://shop.example.com/cart}; {@code *} stands for any host name
  * @param port the name of the listener

@@ -103,7 +103,10 @@ public final class StatusJson {
         out.writeEndArray();
     }
 
-    /** Writes directly to the stream, because there may be tens of thousands of applications. */
+    /**
+     * Writes one application without first building a JSON tree, because there may be tens of thousands of
+     * applications.
+     */
     private static void writeApplication(JsonGenerator out, ApplicationStatus application) throws IOException {
         out.writeStartObject();
         out.writeStringField("name", application.name());

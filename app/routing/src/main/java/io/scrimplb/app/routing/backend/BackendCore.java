@@ -110,7 +110,7 @@ public final class BackendCore {
         opening.last(features);
     }
 
-    /** Sets the applications. Only one module may do so. */
+    /** Sets the component that supplies this backend's applications. Only one module may call this. */
     public void setApplications(Applications provided) {
         if (applications != null) {
             throw new IllegalStateException("another module already provides the applications");
@@ -172,7 +172,10 @@ public final class BackendCore {
         return directories;
     }
 
-    /** Returns the cluster membership feature, which is listed in {@link #starting} and {@link #leaving}. */
+    /**
+     * Returns the feature that joins and leaves the cluster. Modules can position their own features relative to it in
+     * {@link #starting} and {@link #leaving}.
+     */
     public BackendMembership cluster() {
         return cluster;
     }

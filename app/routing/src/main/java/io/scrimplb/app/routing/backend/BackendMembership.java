@@ -88,8 +88,8 @@ public final class BackendMembership implements Feature, MembershipEvents {
 
     /** Registers a callback for changes of this host's address. Must not be called before {@link #start}. */
     public void watchAddress(Consumer<InetAddress> moved) {
-        // Watch for changes to this host's address, unless it always uses a tunnel. Load balancers do not need the
-        // address in that case.
+        // Skip the watcher if this backend always uses a tunnel. Load balancers then never connect to its address, so a
+        // change does not matter.
         addressWatcher = ClusterAddress.search(loaded.config())
                 .filter(search -> loaded.config().tunnel() != TunnelMode.ON)
                 .map(search -> AddressWatcher.start(joined(), seeds(), search, moved));

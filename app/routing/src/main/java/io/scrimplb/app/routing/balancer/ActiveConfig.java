@@ -76,8 +76,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private final ConfigurationWatch watch;
 
     /**
-     * Completes when the control loop has applied the latest policy. The Boolean value has no meaning. It replaces the
-     * control loop's large result, which this future would otherwise keep in memory.
+     * Completes when the control loop has applied the latest policy. The Boolean is a dummy value, used so that this
+     * future does not keep the control loop's large status object in memory.
      */
     private volatile CompletableFuture<Boolean> policyApplied = CompletableFuture.completedFuture(true);
 
@@ -88,7 +88,11 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private volatile Documents documents =
             new Documents(Configuration.EMPTY, SharedConfigReader.Result.EMPTY, List.of());
 
-    /** @param problems describes the invalid parts of the documents, which {@code read} omits */
+    /**
+     * The shared configuration documents and their parsed form.
+     *
+     * @param problems the errors found while parsing. The invalid parts are left out of {@code read}
+     */
     private record Documents(Configuration source, SharedConfigReader.Result read, List<Problem> problems) {
         SharedConfig config() {
             return read.config();
@@ -264,8 +268,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Returns a placeholder application for each static backend with an invalid definition. The placeholder rejects
-     * requests to that backend's routes, as far as they can be parsed.
+     * Returns a placeholder application for each static backend whose definition is invalid. The placeholder takes
+     * whichever routes can still be read from the definition, and rejects all requests to them.
      */
     private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
         List<Application> closed = new ArrayList<>();
@@ -277,7 +281,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return closed;
     }
 
-    /** Parses the documents that differ between two configurations and applies them to an earlier result. */
+    /**
+     * Parses {@code after} incrementally. Starts from the parse result {@code earlier}, and updates only the documents
+     * that differ between {@code before} and {@code after}.
+     */
     private static SharedConfigReader.Result read(
             SharedConfigReader.Result earlier, Configuration before, Configuration after) {
         SharedConfigReader reader = new SharedConfigReader(earlier);

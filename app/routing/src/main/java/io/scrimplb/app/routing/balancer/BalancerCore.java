@@ -130,8 +130,8 @@ public final class BalancerCore {
     /**
      * Creates the components without starting them.
      *
-     * @param accessLog the slot that {@code proxy} was created with
-     * @param replacing whether another process has handed over its sockets
+     * @param accessLog the forwarding access log that {@code proxy} writes to
+     * @param replacing whether this process is taking over the sockets of a running load balancer
      */
     public BalancerCore(
             LoadedConfig loaded,
@@ -344,8 +344,8 @@ public final class BalancerCore {
     }
 
     /**
-     * Installs an interceptor for the specs that would go to the proxy. It must apply each spec to the proxy itself and
-     * return the problems that the proxy reports. Only one module may call this.
+     * Sends each new proxy configuration to {@code target} instead of directly to the proxy. {@code target} must apply
+     * it to the proxy and return the problems that the proxy reports. Only one module may call this.
      */
     public void setSpecTarget(Function<ProxySpec, List<SpecProblem>> target) {
         if (specTarget != null) {
@@ -433,7 +433,10 @@ public final class BalancerCore {
         return peers;
     }
 
-    /** Returns the roster, which tracks absent load balancers, the majority and the cluster time. */
+    /**
+     * Returns the roster, which knows which load balancers are missing, how many form a majority, and what time the
+     * cluster's clock shows.
+     */
     public Roster roster() {
         return roster;
     }
@@ -538,19 +541,25 @@ public final class BalancerCore {
     }
 
     /**
-     * Returns the feature that decides whether clients may be sent here. It is listed in {@link #opening},
-     * {@link #starting}, {@link #leaving} and {@link #stopping}.
+     * Returns the feature that decides whether this load balancer is ready for clients. Modules can position their own
+     * features relative to it in {@link #opening}, {@link #starting}, {@link #leaving} and {@link #stopping}.
      */
     public Readiness readiness() {
         return readiness;
     }
 
-    /** Returns the feature that tells a member how its application is routed. It is listed in {@link #opening}. */
+    /**
+     * Returns the feature that tells a member how its application is routed. Modules can position their own features
+     * relative to it in {@link #opening}.
+     */
     public Feature placements() {
         return placements;
     }
 
-    /** Returns the feature that closes the proxy. It is listed in {@link #stopping}. */
+    /**
+     * Returns the feature that closes the proxy. Modules can position their own features relative to it in {@link
+     * #stopping}.
+     */
     public Feature proxyShutdown() {
         return proxyShutdown;
     }

@@ -32,8 +32,9 @@ public interface BalancerExtension {
     default void applied(ProxySpec spec, List<SpecProblem> problems) {}
 
     /**
-     * Called on the control thread when the hosts that need a certificate change. Each host is mapped to the rights of
-     * its owner.
+     * Called on the control thread when the set of hosts that need a certificate changes.
+     *
+     * @param hosts maps each host name to the rights of the operator or tenant whose application uses it
      */
     default void certificateHostsChanged(Map<String, Claims> hosts) {}
 
@@ -75,7 +76,10 @@ public interface BalancerExtension {
         return List.of();
     }
 
-    /** Returns the reasons why this process, although ready, cannot take over from the old process yet. */
+    /**
+     * Returns the reasons why this extension's ports are not open yet. While there are any, this process cannot take
+     * over from the process that it is replacing, even if it is otherwise ready.
+     */
     default List<String> portsNotOpen() {
         return List.of();
     }

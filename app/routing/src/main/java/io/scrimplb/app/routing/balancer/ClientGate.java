@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientGate implements AutoCloseable {
     /**
-     * Maximum time for which clients are held back. If the process is paused while clients are waiting, the pause is
-     * not counted, and the wait continues from where it was interrupted.
+     * Maximum time that clients have to wait for up-to-date routes. After that, they are served with the routes known
+     * so far. Time during which the whole process is suspended does not count.
      */
     public static final Duration LONGEST = Duration.ofSeconds(10);
 
@@ -67,26 +67,30 @@ public final class ClientGate implements AutoCloseable {
     }
 
     /**
-     * Starts the initial wait. Must be called after the proxy has paused accepting connections and before the ports are
-     * opened.
+     * Begins the startup period in which clients wait for the routes to become known. Call this after telling the proxy
+     * not to accept connections, and before opening the ports.
      */
     void shut() {
         waitingSince = nanoTime.getAsLong();
         worker.after(Duration.ofNanos(Readiness.SETTLE_NANOS), this::routesKnown);
     }
 
-    /** Stops waiting for the initial announcements of the backends. */
+    /**
+     * Records that enough routes are known to serve clients, so that startup need not wait for more backends to
+     * announce their applications.
+     */
     void routesKnown() {
         routesKnown = true;
     }
 
     /**
-     * Starts monitoring the shared state. The callbacks must not block.
+     * Starts polling for the state that the other load balancers replicate, so that clients can be let in once the
+     * proxy uses that state. The callbacks must not block.
      *
      * @param shared whether there are peers whose changes this load balancer could miss
      * @param arrived whether the peers' state has been received
-     * @param apply called each time this load balancer has caught up, and retried on failure; its future completes when
-     *     the proxy uses the state
+     * @param apply passes the received state to the proxy, and returns a future that completes when it is in use.
+     *     Called again after a failure or a process pause
      */
     void follow(BooleanSupplier shared, BooleanSupplier arrived, Supplier<CompletableFuture<?>> apply) {
         this.shared = shared;

@@ -234,8 +234,9 @@ public final class ClusterMembership implements Feature {
     }
 
     /**
-     * Tells a draining backend how many requests to it are still in flight. The message also lists the load balancers
-     * missing from the cluster, which may still be sending it requests of their own.
+     * Tells a draining backend how many requests this load balancer still has in flight to it. The message also names
+     * the load balancers that have dropped out of the cluster, because they may still be using the backend but cannot
+     * say so.
      */
     void progress(String backendId, DrainProgress progress) {
         membership().ifPresent(joined -> joined.progress(backendId, progress.with(roster.unaccounted())));
@@ -250,12 +251,15 @@ public final class ClusterMembership implements Feature {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns whether other load balancers are known, whether present or away. */
+    /** Returns whether any other load balancer is known, including one that is currently missing from the cluster. */
     boolean knowsOthers() {
         return roster.present().size() > 1 || !roster.away().isEmpty();
     }
 
-    /** Returns whether this load balancer is alone after losing peers that did not announce their shutdown. */
+    /**
+     * Returns whether this load balancer may be cut off from the others: it is now alone, and at least one peer
+     * vanished without announcing a shutdown.
+     */
     boolean hasLostAllOthers() {
         return roster.present().size() <= 1 && !roster.unreachable().isEmpty();
     }

@@ -39,10 +39,7 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
     /** Maximum number of new application problems listed in a preview. */
     private static final int MAX_PROBLEMS = 10;
 
-    /**
-     * One side of a before-and-after comparison. It holds the registry's input, which is derived from the configuration
-     * file and the shared documents.
-     */
+    /** The inputs for route planning, as they are either before or after the proposed change. */
     record Side(RegistryPolicy policy, List<StaticBackend> applications) {
         Plan planAfter(Plan previous) {
             return Planner.preview(previous, policy, applications);

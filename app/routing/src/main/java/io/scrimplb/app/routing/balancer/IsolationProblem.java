@@ -28,7 +28,10 @@ final class IsolationProblem {
         this.clock = clock;
     }
 
-    /** Returns the problem if {@link #GRACE_PERIOD} has elapsed since a call first detected the isolation. */
+    /**
+     * Returns a problem if this load balancer has been unable to find its cluster for {@link #GRACE_PERIOD}. The period
+     * starts with the first call that notices the isolation.
+     */
     synchronized Optional<Problem> check() {
         Optional<ClusterProblem> reason = why.get();
         if (reason.isEmpty()) {

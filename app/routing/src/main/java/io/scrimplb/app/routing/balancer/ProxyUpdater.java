@@ -41,8 +41,8 @@ record ProxyUpdater(
         boolean listens)
         implements ControlOutput {
     /**
-     * Timeout for probing an endpoint of an absent backend. It allows for one lost packet, which is retransmitted after
-     * 1 s.
+     * Timeout for testing whether an endpoint still accepts connections after its backend has left the cluster. It
+     * allows for one lost packet, which is retransmitted after 1 s.
      */
     private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
 
@@ -61,8 +61,8 @@ record ProxyUpdater(
     }
 
     /**
-     * Removes the listeners from a spec, for a member that serves no clients. They are removed only here, after
-     * planning, because such a member may need their host names to order certificates.
+     * Removes the listeners and routes from a spec, for a process that serves no clients, such as an orchestrator. Such
+     * a process still plans routes, because it may need their host names to order certificates.
      */
     private static ProxySpec withoutListeners(ProxySpec spec) {
         return new ProxySpec(
@@ -75,7 +75,10 @@ record ProxyUpdater(
                 spec.trustedProxies());
     }
 
-    /** Reserves heap for applications. Connections may use the unreserved part of the applications' budget. */
+    /**
+     * Reserves the heap that the applications' routes and settings need, up to their budget. Whatever they do not need
+     * stays available for connections.
+     */
     @Override
     public void heapNeeded(long bytes) {
         proxy.memory().reserveHeap(Math.min(bytes, MemoryPlan.applicationHeapBytes()));

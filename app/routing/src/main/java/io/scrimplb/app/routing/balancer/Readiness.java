@@ -17,7 +17,10 @@ import org.slf4j.LoggerFactory;
 
 /** Determines whether a load balancer is ready for clients. Thread-safe. */
 public final class Readiness implements MembershipEvents, Feature {
-    /** Maximum time to wait for the remaining backends once at least one application can be served. */
+    /**
+     * How long to stay unready once the first application can be served, to give the remaining backends time to
+     * announce theirs.
+     */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
@@ -35,8 +38,8 @@ public final class Readiness implements MembershipEvents, Feature {
     static final long ISOLATION_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /**
-     * The time limit that applies while this process takes over from another. It is used instead of both {@code
-     * SETTLE_WITHOUT_ROUTES_NANOS} and {@code ISOLATION_NANOS}, and is shorter than the timeout of {@code --replace}.
+     * Maximum time to wait for the cluster or for the first backend while this process is replacing another. The usual
+     * limits of one minute or more would make {@code --replace} time out.
      */
     static final long SETTLE_WHILE_REPLACING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -122,8 +125,8 @@ public final class Readiness implements MembershipEvents, Feature {
         if (!joined || (firstOther && !replacing)) {
             beginToAsk();
         } else if (firstOther) {
-            // During a handover, restart only the short wait for further backends. Also restarting the long wait for
-            // the first backend could delay readiness until the old process gives up on the handover.
+            // This process is replacing another, which will not wait long for it to become ready. Give the new members
+            // a few seconds to announce their applications, but do not restart the longer timer (askingSinceNanos).
             servingSinceNanos = nanoTime.getAsLong();
         }
         joined = true;
@@ -148,8 +151,8 @@ public final class Readiness implements MembershipEvents, Feature {
     }
 
     /**
-     * Returns why this load balancer is isolated, meaning alone and without announced applications. It may be isolated
-     * even after it has become ready. Returns empty if it is not isolated, or is starting or draining.
+     * Returns why this load balancer has not found its cluster, if it is alone and knows no announced application. This
+     * can be the case even after it has become ready. Returns empty otherwise, and also during startup and shutdown.
      */
     Optional<ClusterProblem> whyIsolated() {
         return started && !draining ? isolation.get() : Optional.empty();
@@ -164,8 +167,9 @@ public final class Readiness implements MembershipEvents, Feature {
             return List.of("starting");
         }
         if (inNoCluster.getAsBoolean()) {
-            // Reset the timers that limit the wait for backend announcements, so that they do not run before the join.
-            // viewChanged() resets them too, but a readiness check may come between the join and the first view.
+            // The time allowed for backends to announce their applications must not run before the join, so keep
+            // resetting it. The reset in viewChanged() is not enough, because a readiness check may come between the
+            // join and the first view.
             beginToAsk();
             return List.of("not in a cluster yet");
         }

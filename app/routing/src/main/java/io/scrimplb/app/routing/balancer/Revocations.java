@@ -37,7 +37,10 @@ final class Revocations {
         leases.admitOnly(admitted);
     }
 
-    /** Reapplies the admission check after a revocation or rotation. Does not block. */
+    /**
+     * Removes the routes and leases whose credentials are no longer valid, and closes the connections to their
+     * endpoints. Called after a token is revoked or the cluster secret is rotated. Does not block.
+     */
     void enforce() {
         Set<InetSocketAddress> removed = new HashSet<>();
         // Remove the routes before closing the connections, or clients would simply reconnect.

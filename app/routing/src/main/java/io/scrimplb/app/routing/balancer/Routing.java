@@ -134,9 +134,9 @@ public final class Routing implements Feature {
     }
 
     private Optional<ClusterProblem> isolation() {
-        // Count the members in the registry, which lags behind the cluster view. Just after two clusters merge,
-        // counting those in the view would report readiness before the registry has started waiting for the new
-        // members' applications.
+        // Use the registry's member count, which lags behind the cluster view. Just after two clusters merge, the view
+        // already has the new members, but the registry is not waiting for their applications yet. Using the view would
+        // therefore report readiness too early.
         boolean alone = control.status().registry().members().size() <= 1;
         return alone && needsCluster() ? cluster.membership().flatMap(Membership::whyIsolated) : Optional.empty();
     }
@@ -154,8 +154,8 @@ public final class Routing implements Feature {
     }
 
     private List<String> cannotServe() {
-        // Report "not ready" if all backends are unreachable. As an exception, stay ready if there are static
-        // applications to serve, provided that contact with the other load balancers has not been lost too.
+        // Report "not ready" if all backends are unreachable, so that clients use another load balancer. Stay ready
+        // only if there are still static applications to serve and this load balancer has not lost all its peers too.
         if (registry().isCutOff() && (!registry().hasEndpoints() || cluster.hasLostAllOthers())) {
             return List.of("no announced application can be reached");
         }

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains the condition that this backend reports to the load balancers. Every change is passed immediately to the
- * receiver, which is responsible for rate limiting. Thread-safe.
+ * Tracks what this backend tells the load balancers about itself: its host's load, and which applications are
+ * unhealthy, draining, paused or asleep. Every change is passed immediately to the receiver, which is responsible for
+ * rate limiting. Thread-safe.
  */
 public final class ConditionReports {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionReports.class);
@@ -30,7 +31,10 @@ public final class ConditionReports {
     private final Consumer<BackendCondition> receiver;
     private Set<String> announced = Set.of();
 
-    /** The names of the announced applications and the identities of their endpoints. */
+    /**
+     * Every valid way to refer to something announced: each application's name, and each endpoint's {@code
+     * Application.identity()}.
+     */
     private Set<String> known = Set.of();
 
     private final Set<String> notReady = new HashSet<>();
@@ -89,9 +93,10 @@ public final class ConditionReports {
     }
 
     /**
-     * Sets the applications that this member is deploying or has put to sleep. Load balancers may queue the requests
-     * for such an application. While they do, it is reported as ready even if its health checks fail.
+     * Tells the load balancers how to treat the applications that are being deployed or put to sleep. An application
+     * that is stopped for this reason is expected to fail its health checks, so those failures are not reported.
      *
+     * @param modes the treatment of each application, such as queuing its requests, by name
      * @param failedToStart applications to report as not ready even during a deployment or sleep
      */
     public synchronized void hold(Map<String, HoldMode> modes, Set<String> failedToStart) {

@@ -24,8 +24,8 @@ import java.util.function.BooleanSupplier;
  */
 public final class DrainTracker {
     /**
-     * How long a leaving backend waits for a load balancer that has not responded or that has no other endpoint for an
-     * application.
+     * How long a stopping backend waits for things that may never happen: a response from a silent load balancer, or
+     * the end of the traffic to an application that has no other endpoint.
      */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -33,15 +33,19 @@ public final class DrainTracker {
     private final Map<String, DrainProgress> answers = new HashMap<>();
 
     /**
-     * Tracks load balancers that have left the cluster view. They may have shut down or may merely be unreachable. The
-     * remaining load balancers say which in their next responses. Until a remaining load balancer has responded, its ID
-     * maps to the names of the departed ones.
+     * The names of load balancers that have just left the cluster and may still be sending requests.
+     *
+     * <p>Only the remaining load balancers can tell whether those shut down or merely became unreachable. The names are
+     * therefore stored under the ID of each remaining load balancer, until its next response arrives.
      */
     private final Map<String, List<String>> departed = new HashMap<>();
 
     private Optional<DrainRequest> request = Optional.empty();
 
-    /** Sets this backend's current request and discards the responses to earlier requests. */
+    /**
+     * Records the drain request that this backend is now sending to the load balancers. If it has changed, the
+     * responses collected so far are discarded.
+     */
     public synchronized void asked(Optional<DrainRequest> next) {
         if (!next.equals(request)) {
             request = next;
@@ -111,8 +115,8 @@ public final class DrainTracker {
     }
 
     /**
-     * Returns the usage that the load balancers report for an application. The application must be named in this
-     * backend's current drain request.
+     * Returns what the load balancers report about an application's in-flight and queued requests. They report only on
+     * applications named in this backend's current drain request.
      */
     public synchronized FleetUsage usage(String application) {
         List<FleetUsage.Answer> usage = new ArrayList<>();
@@ -137,8 +141,9 @@ public final class DrainTracker {
      * Waits until this backend can leave without interrupting in-flight requests. Returns immediately if there is no
      * load balancer.
      *
-     * <p>An application without other endpoints keeps receiving requests, so it is normally awaited only briefly. With
-     * a tunnel it is awaited up to the limit, because leaving would abort its requests.
+     * <p>An application that runs nowhere else keeps receiving requests and may never become idle, so this method gives
+     * up on it after a few seconds. If requests arrive through a tunnel, however, leaving would abort them, and the
+     * wait continues up to {@code limit}.
      *
      * @param tunnelled whether requests arrive through a tunnel
      * @return the final status, including any requests still in flight at the timeout

@@ -9,16 +9,17 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The usage of this member's endpoints for one application, as reported by all load balancers.
+ * What all load balancers report about their traffic to one application on this member, such as in-flight and queued
+ * requests.
  *
- * @param unanswered names of the load balancers that have not responded to the member's latest request
+ * @param unanswered names of the load balancers that have not responded to the member's latest drain request
  * @param unreachable names of the load balancers that have dropped out of the cluster and may still send requests
  */
 public record FleetUsage(List<Answer> answers, List<String> unanswered, List<String> unreachable) {
-    /** The usage of a load balancer that does not serve the application. */
+    /** An empty report, used for a load balancer whose response does not mention the application. */
     static final ApplicationUsage UNUSED = new ApplicationUsage(0, 0, List.of(), Map.of());
 
-    /** The answer of the load balancer with this id and name. */
+    /** One load balancer's report, together with that load balancer's ID and name. */
     public record Answer(String id, String name, ApplicationUsage usage) {}
 
     /** Returns whether there is at least one load balancer and every load balancer has responded. */
@@ -41,12 +42,15 @@ public record FleetUsage(List<Answer> answers, List<String> unanswered, List<Str
         return endpoints().filter(which).mapToInt(OfEndpoint::streams).sum();
     }
 
-    /** Returns one entry per endpoint and load balancer. */
+    /**
+     * Returns the per-endpoint figures from all reports. An endpoint appears once for each load balancer that reports
+     * it.
+     */
     public Stream<OfEndpoint> endpoints() {
         return answers.stream().flatMap(answer -> answer.usage().endpoints().stream());
     }
 
-    /** Returns the names of the load balancers that have no matching endpoint. */
+    /** Returns the names of the load balancers whose report contains no endpoint that matches {@code wanted}. */
     public List<String> lacking(Predicate<OfEndpoint> wanted) {
         return answers.stream()
                 .filter(answer -> answer.usage().endpoints().stream().noneMatch(wanted))
@@ -54,7 +58,10 @@ public record FleetUsage(List<Answer> answers, List<String> unanswered, List<Str
                 .toList();
     }
 
-    /** Returns whether any load balancer has recorded the given state for a version. */
+    /**
+     * Returns whether any load balancer reports that {@code version} has the rollout state {@code state}, for example
+     * that it was rolled back.
+     */
     public boolean remembers(String version, VersionState state) {
         return answers.stream().anyMatch(answer -> answer.usage().versions().get(version) == state);
     }

@@ -30,19 +30,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the conditions that backends report to this load balancer and applies them to the proxy's endpoints. Also
- * responds when a backend asks to drain an application or to hold back its client requests. Thread-safe.
+ * Applies what backends report about themselves, such as load, failed health checks and draining, to the proxy's
+ * endpoints. A backend that is draining or pausing an application is told in return how many requests are still in
+ * flight. Thread-safe.
  */
 public final class MemberConditions implements MembershipEvents, Feature {
     /** Interval at which the in-flight requests of a draining backend are polled. */
     private static final Duration PAUSE = Duration.ofMillis(100);
 
-    /** Maximum number of polls per drain request. The backend resends its request before this limit is reached. */
+    /**
+     * How many times the in-flight requests are counted in response to one drain request. A backend that is still
+     * waiting repeats its request before the polling runs out.
+     */
     private static final int LOOKS = 20;
 
     /**
-     * Client requests are held back while an application is paused or asleep. If its backend leaves the cluster, they
-     * are released after this delay. The delay gives the registry time to detect which endpoints are gone.
+     * How long requests for a paused or sleeping application stay queued after its backend has left the cluster. The
+     * delay lets the registry find out which endpoints are gone before the requests are released.
      */
     private static final Duration HOLD_AFTER_LEAVE = Duration.ofSeconds(3);
 
@@ -50,7 +54,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
     private final MemberReports endpoints;
     private volatile UsageAnswers usage;
     private final BiConsumer<String, DrainProgress> answers;
-    /** The last condition of each backend, by id. */
+    /** The latest report of each backend, by member ID. */
     private final Map<String, BackendCondition> conditions = new HashMap<>();
 
     /** Maps member IDs to the names used in the proxy's spec. */
@@ -229,9 +233,11 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /**
-     * Tells a backend how many client requests are in flight to it. This method keeps polling while the backend is
-     * waiting for that number to change. The backend's next drain request ends the polling.
+     * Tells a backend how many client requests are still in flight to it. Repeats while requests remain or a deployment
+     * is waiting for the figures, and sends only changes.
      *
+     * @param turn identifies this series of polls, which ends when a newer one starts for the same backend
+     * @param left the maximum number of polls, including this one
      * @param last the previous response to this drain request, or null
      */
     private void poll(

@@ -39,12 +39,18 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
         return holds;
     }
 
-    /** Returns whether the backend is waiting for the reported usage to change. */
+    /**
+     * Returns whether the backend needs frequent traffic reports. It does while pausing an application or switching it
+     * to new endpoints, because its next step depends on those reports.
+     */
     static boolean isUrgent(DrainRequest request) {
         return request.holds().containsValue(HoldMode.PAUSE) || request.holds().containsValue(HoldMode.SWITCH);
     }
 
-    /** Computes {@link MemberConditions#held} for a single backend. */
+    /**
+     * Returns the names of one backend's applications that are being deployed, or are asleep with requests waiting. See
+     * {@link MemberConditions#held}.
+     */
     List<String> held(String handle, DrainRequest request) {
         List<String> names = new ArrayList<>();
         endpoints.usage(handle, request.holds().keySet()).forEach((name, found) -> {
@@ -57,8 +63,8 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
     }
 
     /**
-     * Returns the usage of all applications named in a request. Also probes the endpoints that the backend wants to
-     * switch to.
+     * Builds the traffic report for each application named in a backend's drain request. If the backend is deploying an
+     * application, this also probes the new endpoints that get no traffic yet.
      */
     Map<String, ApplicationUsage> to(String handle, DrainRequest request) {
         Set<String> names = new HashSet<>(request.holds().keySet());

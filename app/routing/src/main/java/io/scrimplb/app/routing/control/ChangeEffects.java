@@ -215,7 +215,10 @@ public final class ChangeEffects {
                                 + "; the change will apply when it appears"));
     }
 
-    /** Returns the label for an address that an operator has written in a document. */
+    /**
+     * Returns the display form of an endpoint address from a configuration document. The synthetic IP address of a
+     * tunnel is replaced by a word, as in {@code tunnel:3000}.
+     */
     private static String label(String written) {
         int colon = Math.max(0, written.lastIndexOf(':'));
         boolean inTunnel =
@@ -286,8 +289,8 @@ public final class ChangeEffects {
         List<FilterSpec> filters = filters(after, application, own(application));
         List<FilterSpec> oldFilters = filters(before, application, own(application));
         if (!filters.equals(oldFilters)) {
-            // Warn if the change removes a protective filter from an application that is not running yet. Running
-            // applications are skipped here, because simulating the change produces the same warning for them.
+            // Warn if an application that has no routes yet would lose an access filter, such as a password.
+            // Applications with routes get the same warning from the route simulation in DocumentPreview.
             if (!application.isEmpty()
                     && known.applications().stream()
                             .noneMatch(one -> one.name().equals(application)

@@ -81,7 +81,10 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     private final Thread thread;
     private final AtomicBoolean started = new AtomicBoolean();
 
-    /** Applies the latest announcement that this load balancer made before the loop was started. */
+    /**
+     * Registers this load balancer's own applications, if they were announced before {@code start}. This lets the very
+     * first proxy configuration include them.
+     */
     private volatile Predicate<Registry> ownAtStart = known -> false;
 
     private volatile ProxySpec inForce = ProxySpec.empty();
@@ -97,7 +100,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
 
     private Set<String> unbound = Set.of();
     private Map<String, Claims> certificateHosts = Map.of();
-    /** The refusals most recently sent to each backend. */
+    /** The messages last sent to each backend about the rejected parts of its announcement, by member ID. */
     private Map<String, List<String>> refusals = Map.of();
 
     /** Futures to complete once all changes made so far have taken effect. */
@@ -145,8 +148,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         registry.staticApplications(staticApplications);
         registry.restore(savedBackends);
         registry.restoreLeased(leased);
-        // Register this load balancer's own applications before the first spec is built. Otherwise, the applications
-        // would seem to have disappeared, and the spec would block their protected paths.
+        // Register this load balancer's own applications before the first spec is built. Otherwise they would seem to
+        // have disappeared, and the paths of those with access filters would be blocked.
         var unused = ownAtStart.test(registry);
         // Set the certificates before the first spec, so that no client gets a self-signed certificate unnecessarily.
         registry.material(material);
@@ -166,7 +169,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         mailbox.announced(member, announcement, facts);
     }
 
-    /** Posts this load balancer's own announcement; see {@link Registry#self}. */
+    /** Queues the announcement of the applications that this load balancer hosts itself; see {@link Registry#self}. */
     public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
         // Pass the same time as both send and receive time. This announcement is local, so there is no clock difference
         // to correct.
@@ -257,7 +260,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Passes the current spec to the output again. Call this when data that the output adds to the spec has changed.
+     * Applies the current spec again, although it has not changed. Extensions add their own data, such as logins, each
+     * time a spec is applied, so call this when that data changes.
      */
     public void applyAgain() {
         mailbox.post(new Mailbox.RegistryEvent(known -> {
@@ -483,8 +487,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Publishes the status immediately if a cluster problem was reported. Other events appear in the status after the
-     * next swap.
+     * Publishes the status immediately if {@code events} contains a cluster problem. Other events show in the status
+     * only after the proxy's next configuration update.
      */
     private void publishClusterProblems(List<Mailbox.Event> events) {
         if (events.stream().anyMatch(Mailbox.ClusterProblemEvent.class::isInstance)) {

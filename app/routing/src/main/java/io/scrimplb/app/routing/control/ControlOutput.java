@@ -75,6 +75,9 @@ public interface ControlOutput {
      */
     default void refused(String memberId, List<String> lines) {}
 
-    /** Receives the amount of heap that the applications in the next spec need. */
+    /**
+     * Receives an estimate of the heap needed for the routes, endpoints and settings in the spec that is about to be
+     * applied.
+     */
     default void heapNeeded(long bytes) {}
 }

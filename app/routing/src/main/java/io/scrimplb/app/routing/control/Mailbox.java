@@ -129,8 +129,8 @@ final class Mailbox {
     }
 
     /**
-     * Like {@link #take(long)}, but leaves announcements in the mailbox. They can still be replaced by newer
-     * announcements while they wait.
+     * Like {@link #take(long)}, but leaves announcements in the mailbox. Used while the control thread is throttled, so
+     * that repeated announcements from one member collapse into the latest.
      */
     @Nullable
     List<Event> takeOthers(long timeoutNanos) throws InterruptedException {

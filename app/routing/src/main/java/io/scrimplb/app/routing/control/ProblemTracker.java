@@ -40,12 +40,12 @@ final class ProblemTracker {
         fromCluster.report(ClusterProblems.toProblem(problem).withSince(now));
     }
 
-    /** Adds a problem about a seed at which no cluster was found. The membership layer has already logged it. */
+    /** Records that no cluster was found at a seed address. The membership layer has already logged the problem. */
     void notFound(ClusterProblem problem, Instant now) {
         notFound.report(ClusterProblems.toProblem(problem).withSince(now));
     }
 
-    /** Clears the seed problems after another load balancer has joined. */
+    /** Clears the reports that no cluster was found at a seed address. Called when another load balancer has joined. */
     void found() {
         notFound.set(List.of());
     }

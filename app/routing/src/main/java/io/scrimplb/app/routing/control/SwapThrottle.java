@@ -7,11 +7,16 @@ package io.scrimplb.app.routing.control;
  * together when the interval ends. On average, changes use at most a fifth of a core.
  */
 final class SwapThrottle {
-    /** On average, changes may use {@code 1 / SHARE} of a core. */
+    /**
+     * Limits the control thread's CPU use. On average, it may spend {@code 1 / SHARE} of its time processing changes.
+     */
     private static final int SHARE = 5;
-    /** Extra processing time allowed for bursts, for example at startup or when many members join. */
+    /**
+     * How much unused processing time the control thread can save up. This lets it handle a burst of changes without
+     * being throttled, for example at startup.
+     */
     private static final long CREDIT_NANOS = 1_000_000_000L;
-    /** Longest pause after a burst. */
+    /** The longest time for which changes are delayed after the control thread has exceeded its CPU budget. */
     private static final long MAX_PAUSE_NANOS = 2_000_000_000L;
 
     private final long intervalNanos;
@@ -34,15 +39,15 @@ final class SwapThrottle {
         requested = true;
     }
 
-    /** Returns whether a swap request is pending. */
+    /** Returns whether a change is waiting to be applied to the proxy. */
     boolean requested() {
         return requested;
     }
 
     /**
-     * Records a swap.
+     * Records an attempt to apply a spec to the proxy.
      *
-     * @param complete false if the swap has to be retried
+     * @param complete false if the attempt must be repeated later, for example because a port could not be bound
      */
     void swapped(long now, boolean complete) {
         requested = false;
@@ -62,7 +67,10 @@ final class SwapThrottle {
         return Math.min(CREDIT_NANOS, creditNanos + (now - creditAt) / SHARE);
     }
 
-    /** Returns how much longer changes from members must be delayed, or 0 if they can be processed now. */
+    /**
+     * Returns the nanoseconds until the control thread is back within its CPU budget, or 0 if it already is.
+     * Announcements from members are delayed for that long.
+     */
     long pauseLeft(long now) {
         return Math.max(0, -credit(now) * SHARE);
     }

@@ -103,10 +103,11 @@ public final class ApplicationChecks implements AutoCloseable {
 
     /**
      * Checks once whether an application is ready for requests. An open port is not enough, because many servers open
-     * their port before they are ready. An HTTP application without a {@code health} path must therefore respond to a
-     * request for its first routed path.
+     * their port before they are ready. If an HTTP application has no {@code health} path, the check therefore requests
+     * its first routed path.
      *
-     * @param strict whether status 500 counts as a failure of that fallback request
+     * @param strict whether any 5xx status fails the check, instead of only 502 to 504. Ignored if the application has
+     *     a {@code health} path
      * @return a future that never completes exceptionally
      */
     public synchronized CompletableFuture<CheckResult> checkOnce(

@@ -20,13 +20,13 @@ public final class CheckShard {
 
     private final long self;
     /**
-     * ID hashes of the other load balancers among which the health checks are divided. If this load balancer is a
-     * worker (an orchestrator that has been assigned work), only the other workers are included.
+     * ID hashes of the load balancers with which this one divides the health checks. Normally these are all the others.
+     * An orchestrator that has been assigned work lists only the other such orchestrators here.
      */
     private final long[] peers;
     /**
-     * ID hashes of the load balancers that run no orchestrator. These load balancers do not know which orchestrators
-     * are currently working.
+     * ID hashes of the load balancers that are left out of {@code peers} because they run no orchestrator. They do not
+     * notice when an orchestrator stops working, so they check only their usual endpoints.
      */
     private final long[] outsiders;
     /** ID hashes of the orchestrators that are still in the cluster but have stopped sending heartbeats. */
@@ -35,9 +35,8 @@ public final class CheckShard {
     /**
      * Determines which endpoints this load balancer health-checks.
      *
-     * <p>If it is one of the {@code workers}, it also checks some endpoints for orchestrators that have stopped sending
-     * heartbeats. These are always added to its usual share, so no endpoint goes unchecked when load balancers disagree
-     * about who is alive.
+     * <p>When an orchestrator stops sending heartbeats, the {@code workers} divide its endpoints among themselves. They
+     * keep all their own endpoints too, so none goes unchecked when load balancers disagree about who is alive.
      *
      * @param others IDs of the other load balancers
      * @param orchestrators IDs of the load balancers known to run an orchestrator
@@ -78,7 +77,8 @@ public final class CheckShard {
     }
 
     /**
-     * Selects the owner of an arbitrary task by rendezvous hashing.
+     * Returns the ID of the member responsible for the task named {@code work}. Rendezvous hashing gives every caller
+     * with the same candidates the same result.
      *
      * @param ids the candidates; must not be empty
      */

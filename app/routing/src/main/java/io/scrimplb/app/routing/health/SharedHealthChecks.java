@@ -42,7 +42,8 @@ public final class SharedHealthChecks implements Feature {
     }
 
     /**
-     * Handles a new cluster view. The endpoints of a suspected or departed load balancer are reassigned immediately.
+     * Divides the health checks again when the set of live load balancers changes. A load balancer loses its checks as
+     * soon as it is suspected of having failed.
      */
     private synchronized void viewChanged(PeerView view) {
         String own = view.self().id();

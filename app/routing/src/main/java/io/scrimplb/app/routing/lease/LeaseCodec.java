@@ -56,7 +56,11 @@ final class LeaseCodec {
     /** @param told the application, encoded as a cluster announcement */
     private record Entry(String id, long version, Duration lengthMs, long leftMs, String by, JsonNode told) {}
 
-    /** @param reached maps an address to the address at which peers reach the same host */
+    /**
+     * Encodes leases and tombstones as JSON.
+     *
+     * @param reached translates each address for the reader, for example from loopback to this host's cluster address
+     */
     String write(List<LeaseEntry> entries, UnaryOperator<InetAddress> reached, long now) {
         Document document = new Document(VERSION, new ArrayList<>(), new HashMap<>(), new HashMap<>());
         for (LeaseEntry entry : entries) {

@@ -9,7 +9,8 @@ sealed interface LeaseEntry permits Lease, LeaseEntry.Ended {
     long version();
 
     /**
-     * Prevents a load balancer that missed the end of a lease from bringing it back.
+     * A tombstone, which records that a lease has ended. Without it, a load balancer that missed the end would
+     * replicate the lease back to the others.
      *
      * @param forgetNanos when the tombstone is dropped, on the monotonic clock of this process
      */

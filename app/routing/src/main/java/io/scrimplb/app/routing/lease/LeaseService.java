@@ -64,7 +64,9 @@ public final class LeaseService implements Feature {
      */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
-    /** Maximum length of an encoded lease. The rest of a message is left for its header. */
+    /**
+     * Maximum length of an encoded lease. A lease must fit into one cluster message, with room to spare for the header.
+     */
     private static final int MAX_LEASE_CHARS = Topic.MAX_CHARS - 100;
 
     private final ControlLoop control;
@@ -182,7 +184,10 @@ public final class LeaseService implements Feature {
         });
     }
 
-    /** Predicts the disruptive effects of an announcement. Renewals and announcements by tenants are not simulated. */
+    /**
+     * Predicts what an announcement would disrupt, such as taking a route from another application, so that the
+     * operator can be asked to confirm. Reports no effects for an unchanged renewal or for a tenant's announcement.
+     */
     public CompletableFuture<Effects> effectsOf(LeaseRequest request) {
         return onWorker(() -> {
             CompletableFuture<Effects> effects = CompletableFuture.completedFuture(Effects.NONE);
@@ -208,7 +213,12 @@ public final class LeaseService implements Feature {
                 new MemberFacts(request.claims(), Optional.of(request.client()), request.credential()));
     }
 
-    /** @param known whether this is a renewal that leaves the endpoint unchanged */
+    /**
+     * Returns the status of a lease after waiting for it to be routed and health-checked. Does not wait for a renewal
+     * whose endpoint is already known to be healthy.
+     *
+     * @param known whether this is a renewal that leaves the endpoint unchanged
+     */
     private CompletableFuture<LeaseView> tried(Lease lease, boolean known) {
         LeaseView present = view(lease, control.status());
         if (known && present.answered().isPresent() && present.failure().isEmpty()) {

@@ -30,7 +30,7 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
      */
     private static final Duration REFRESH = Duration.ofSeconds(15);
 
-    /** The number of tombstones that are saved. Each takes up to 150 characters. */
+    /** Maximum number of records of ended leases (tombstones) in the file. Each takes up to 150 characters. */
     private static final int SAVED_TOMBSTONES = 2_000;
 
     private final LeaseTable table;
@@ -39,7 +39,9 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
     private final Worker worker;
     private final TableDefinition<LeaseEntry> definition;
 
-    /** The result of the write that contains the last change. */
+    /**
+     * Completes when the latest change has been written to disk. Its value is the error message, or empty on success.
+     */
     private CompletableFuture<Optional<String>> stored = CompletableFuture.completedFuture(Optional.empty());
 
     private boolean writePlanned;
@@ -120,7 +122,10 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
         return stored;
     }
 
-    /** Schedules the next expiry, and a write if necessary. Call it after changing the table directly. */
+    /**
+     * Resets the timer for the next lease to expire, and schedules a write if there are unsaved changes. Call this
+     * after modifying the {@code LeaseTable} directly.
+     */
     void changed() {
         expiry.cancel();
         table.nextEndNanos(worker.nanoTime())

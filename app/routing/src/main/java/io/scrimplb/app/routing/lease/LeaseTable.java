@@ -45,16 +45,16 @@ final class LeaseTable {
      */
     static final int MAX_CHARS = 2_700_000;
     /**
-     * One character of lease data is allowed per this many bytes of the applications' heap budget. As a result, leases
-     * use at most an eighth of that budget, whether or not they are served.
+     * The applications' heap budget is divided by this number to get the size limit for all leases, in characters. A
+     * character costs about four bytes of heap, so leases use at most an eighth of that budget.
      */
     private static final int HEAP_BYTES_PER_CHAR = 32;
     /** Maximum number of tombstones. The oldest are evicted first. */
     static final int MAX_ENDED = 2 * MAX_LEASES;
 
     /**
-     * Maximum encoded size of all leases in characters. It is lower than {@link #MAX_CHARS} if the heap is small. A
-     * tenant's token may use a quarter of this size, and another quarter is reserved for operators.
+     * Maximum encoded size of all leases in characters: {@link #MAX_CHARS}, or less on a small heap. One tenant may use
+     * a quarter of it, and all tenants together three quarters, which leaves room for the operator.
      */
     private final long maxChars;
 
@@ -143,7 +143,10 @@ final class LeaseTable {
         return Optional.of(lease);
     }
 
-    /** Returns whether an endpoint fits within the limits, not counting an existing lease with the same ID. */
+    /**
+     * Returns whether a lease for {@code wanted} would stay within the limits on the number and size of leases. An
+     * existing lease with the same ID is not counted, because it would be replaced.
+     */
     private boolean hasRoom(LeasedEndpoint wanted) {
         Claims claims = wanted.facts().claims();
         int own = 0;

@@ -41,26 +41,28 @@ final class Gate {
             (int) Math.min(20_000, Runtime.getRuntime().maxMemory() / 4 / CONNECTION_BYTES);
 
     /**
-     * An application's connection limit, as a multiple of the number of free slots. A flooded application thus leaves a
-     * fifth of the slots for other applications (dynamic threshold, Choudhury and Hahne 1998).
+     * Keeps one application from using up the connection limit that all applications share. An application may have at
+     * most this many open connections for each one that is still available. With a limit of 1,000, for example, it is
+     * stopped at 800, which leaves 200 for the others (dynamic threshold, Choudhury and Hahne 1998).
      */
     private static final int SHARE_OF_FREE = 4;
 
     /**
-     * Maximum number of remote connections awaiting admission. They do not count toward the connection limit, so
-     * unauthorized clients cannot exhaust it.
+     * Maximum number of connections from other machines that may wait to be recognized as coming from a load balancer.
+     * They are counted separately from admitted connections, so that unauthorized clients cannot use up the main limit.
      */
     private static final int MAX_STRANGERS = 64;
 
     /**
-     * Maximum number of loopback connections awaiting admission. Even this process's own connections may wait briefly,
-     * because they can be accepted before they are recognizable as its own.
+     * Maximum number of loopback connections that may wait to be recognized as coming from a load balancer. Even this
+     * process's own connections may have to wait, because one can be accepted before the connecting side has recorded
+     * it.
      */
     private static final int MAX_NEIGHBOURS = 1_024;
 
     /**
-     * The longest delay between two admission checks of a waiting connection. The delay doubles after each check, so a
-     * connection waits about twice this long in total before it is closed.
+     * Limits how long an unrecognized connection is kept open. It is rechecked after delays that double from 1 ms up to
+     * this value, about four seconds in total, and is then closed.
      */
     private static final long LAST_PAUSE_MILLIS = 2_048;
 

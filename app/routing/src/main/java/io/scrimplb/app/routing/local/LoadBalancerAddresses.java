@@ -63,10 +63,11 @@ public final class LoadBalancerAddresses {
     }
 
     /**
-     * Returns whether a connection could be a legitimate one from a load balancer.
+     * Returns whether a connection from the address {@code from} to the local address {@code to} should be accepted as
+     * coming from a load balancer.
      *
-     * <p>A backend with tunnels rejects all connections to its public addresses. A load balancer would connect there
-     * only if another member had announced this backend's port as its own.
+     * <p>A backend with tunnels rejects all connections to its public addresses, because its own traffic never arrives
+     * there. Such a connection could mean that another member has announced this backend's port as its own.
      *
      * @param hasTunnels whether this backend has tunnels
      */

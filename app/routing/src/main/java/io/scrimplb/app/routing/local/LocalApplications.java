@@ -33,7 +33,7 @@ public final class LocalApplications implements Feature {
         boolean admits(InetSocketAddress from, InetSocketAddress to);
     }
 
-    /** A directory or socket of the application with this name. */
+    /** A directory or Unix socket to serve, together with the name of its application. */
     public record Served(String name, LocalTarget target) {}
 
     private final Admission admission;

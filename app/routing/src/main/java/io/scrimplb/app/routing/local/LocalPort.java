@@ -34,7 +34,7 @@ final class LocalPort {
     /** The kernel caps the backlog at net.core.somaxconn. */
     private static final int BACKLOG = 4096;
 
-    /** Interval between checks of the application's paths. */
+    /** Interval at which the application's directories and sockets are checked for accessibility. */
     private static final long CHECK_SECONDS = 3;
 
     /** Interval between attempts to reach a stopped application. */

@@ -57,8 +57,8 @@ final class LocalPorts {
     /**
      * All open ports by number, including old ports that are about to close.
      *
-     * <p>Each port is removed by its own event loop. A loop stuck on disk I/O therefore keeps its entries here and is
-     * not mistaken for an idle loop.
+     * <p>New applications go to the event loop with the fewest ports in this map. Each loop removes its own ports, so a
+     * loop that is stuck on disk I/O keeps looking busy.
      */
     private final Map<Integer, LocalPort> open = new ConcurrentHashMap<>();
 

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /** Determines which applications are down or degraded, and why. Not thread-safe. */
 final class ApplicationProblems {
     /**
-     * How long an application whose machine has disappeared stays on the problem list after the registry has dropped
-     * it.
+     * How long an application is still reported as down after the registry has forgotten it. This applies if the
+     * machine that ran the application left the cluster and has not returned.
      */
     static final Duration MISSED_FOR = Duration.ofDays(1);
 
@@ -34,25 +34,27 @@ final class ApplicationProblems {
     private static final int MAX_NAMED = 3;
 
     /**
-     * An application that disappears within this margin of its expiry time is assumed to have expired rather than been
-     * removed.
+     * Tolerance for deciding why an application vanished from the registry. The registry forgets an application without
+     * endpoints at a known deadline. If it vanishes more than this long before the deadline, someone removed it on
+     * purpose.
      */
     private static final Duration NEAR = Duration.ofSeconds(30);
 
     /**
-     * Machine names, grouped by state.
+     * Machine names, grouped by whether the machine is connected.
      *
      * @param present the machines in the cluster
-     * @param absent the invited machines that are away and not revoked
+     * @param absent the machines that joined by invitation and are now disconnected, although their access has not been
+     *     revoked
      */
     record Machines(Set<String> present, Set<String> absent) {}
 
     /**
      * An application that has lost all its endpoints.
      *
-     * @param machine the machine that last offered the application, or empty if unknown
-     * @param invited whether the machine was on the list of invited machines that are away. A machine that later drops
-     *     off that list has either returned or been revoked
+     * @param machine the machine that last ran the application, or empty if unknown
+     * @param invited whether that machine has been seen in {@code Machines.absent}. If it later disappears from that
+     *     set without reconnecting, its access was revoked
      */
     private record Lost(String machine, String tenant, Instant forgottenAt, boolean invited) {}
 
@@ -60,7 +62,10 @@ final class ApplicationProblems {
     private List<ApplicationStatus> last = List.of();
     private @Nullable Map<String, String> lastMachines;
 
-    /** The causes found so far in this round for each application that has no endpoint. */
+    /**
+     * The problems that explain why an application has no endpoint, by application name. Collected anew each time the
+     * problem list is built.
+     */
     private final Map<String, List<Problem>> explanations = new HashMap<>();
 
     /**
@@ -222,10 +227,12 @@ final class ApplicationProblems {
     }
 
     /**
-     * Completes a round of calls to {@link #of}.
+     * Reports the outages of applications that the registry has already forgotten, and prepares for the next problem
+     * list. Call this after calling {@link #of} for every application.
      *
-     * @param forgotten called for each application that has lost its machine and is no longer in {@code all}. It
-     *     receives the application's tenant and problem
+     * @param all the applications that are still in the registry
+     * @param forgotten receives the tenant and the problem of each application that expired because the machine that
+     *     ran it is still disconnected
      */
     void finish(List<ApplicationStatus> all, Machines machines, Instant now, BiConsumer<String, Problem> forgotten) {
         explanations.clear();

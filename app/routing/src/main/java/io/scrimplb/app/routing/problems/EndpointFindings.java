@@ -50,8 +50,8 @@ final class EndpointFindings {
     private final Map<String, MemberStatus> members = new HashMap<>();
 
     /**
-     * Pairs of a member's handle and a problem that the member reported. A pair is added once the problem has been
-     * matched to one of that member's applications.
+     * The problems reported by members that are already shown with an application, and so must not be listed again.
+     * Each is paired with the handle of the member that reported it.
      */
     private final Set<Map.Entry<String, MemberProblems.Entry>> placed = new HashSet<>();
 
@@ -204,9 +204,9 @@ final class EndpointFindings {
     }
 
     /**
-     * Attributes a problem in an application's definition file to the application itself, which would otherwise appear
-     * healthy. The problem is returned unchanged unless the reporting member belongs to the operator and serves that
-     * application.
+     * Turns a problem with an application's definition file into a problem of the application itself, which would
+     * otherwise appear healthy. This is done only if {@code member} belongs to the operator and runs that application.
+     * Any other problem is returned unchanged.
      *
      * @param said the problem's subject as reported by the member
      */

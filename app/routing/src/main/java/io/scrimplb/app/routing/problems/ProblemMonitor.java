@@ -45,7 +45,10 @@ public final class ProblemMonitor {
     /** Maximum number of problems listed per tenant. */
     static final int MAX_OF_TENANT = 50;
 
-    /** Maximum number of remembered names of machines that belong to the operator. */
+    /**
+     * Maximum size of {@code operatorHosts}, which remembers the names of the operator's machines so that a tenant
+     * cannot pose as one of them.
+     */
     private static final int MAX_HOSTS = 1_000;
 
     /** The problem list, and the applications annotated with the findings about their endpoints. */
@@ -75,7 +78,7 @@ public final class ProblemMonitor {
     private final Problems problems = new Problems();
     private final Set<String> operatorHosts = new LinkedHashSet<>();
 
-    /** Probes the endpoints that no member monitors. */
+    /** Probes the endpoints that have no backend process to report their failures, such as those of static backends. */
     private final PortWatch<Watched> unattended = new PortWatch<>(Watched::place, false);
 
     /**
@@ -179,8 +182,8 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns readable names to show in place of member handles and tunnel addresses. Only tunnel addresses without a
-     * route need an entry, because the others already have labels.
+     * Returns a map from internal identifiers to the names to show in problem texts. It covers the members' handles,
+     * and any tunnel addresses for which {@code labels} has no name.
      */
     private Map<String, String> displayNames(State state) {
         Map<String, String> names = new HashMap<>();
@@ -210,11 +213,10 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Adds a caveat to the advice to remove a vanished application whose paths are blocked. Other problems are returned
-     * unchanged.
+     * Adds a warning that a missing application may return once the container engine on {@code machine} responds again.
      *
-     * <p>This is used while the container engine is unresponsive, when the application may only seem to be gone.
-     * Removing it would then leave its paths unprotected.
+     * <p>This applies only to problems about paths that are blocked because their application has disappeared. Those
+     * advise removing the application, which would leave its paths unprotected. Other problems are returned unchanged.
      */
     private static Problem blamingEngine(Problem problem, String machine) {
         return problem.state().equals(Problem.CLOSED)
@@ -362,7 +364,10 @@ public final class ProblemMonitor {
         return present;
     }
 
-    /** Returns whether a problem is the expected result of maintenance announced by an operator. */
+    /**
+     * Returns whether a problem should be hidden because an operator expects it. That is the case for a failing
+     * application in maintenance mode, and for a missing member that was drained or disabled.
+     */
     private static boolean isWanted(Problem problem, SharedConfig shared, Instant now) {
         String name = problem.subject().name();
         return switch (problem.state()) {

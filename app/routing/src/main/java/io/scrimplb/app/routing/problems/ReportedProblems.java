@@ -41,7 +41,10 @@ public final class ReportedProblems implements MembershipEvents {
     /** Maximum total size of all tenants' reports in characters. */
     static final int MAX_CHARS = 400_000;
 
-    /** The tenant of a member that has announced nothing yet. */
+    /**
+     * Stands in for a member's tenant name until its first announcement reveals the real one. The size limits for
+     * tenants apply in the meantime.
+     */
     private static final String UNKNOWN = "?";
 
     /**
@@ -55,10 +58,13 @@ public final class ReportedProblems implements MembershipEvents {
     private final Map<String, Known> members = new ConcurrentHashMap<>();
     private final Map<String, MemberProblems> reports = new ConcurrentHashMap<>();
 
-    /** The catalogues that have not been needed yet, and whose classes are therefore not loaded. */
+    /**
+     * The modules' catalogues of problem codes that have not been indexed yet. They are read on demand, to avoid
+     * loading their classes.
+     */
     private final Queue<ProblemCode.Catalogue> unread = new ArrayDeque<>();
 
-    /** The codes of all other catalogues, by id. */
+    /** The problem codes of the catalogues that have been read so far, by ID. */
     private final Map<String, ProblemCode> codes = new HashMap<>();
 
     public synchronized void addCatalogue(ProblemCode.Catalogue catalogue) {
@@ -94,7 +100,10 @@ public final class ReportedProblems implements MembershipEvents {
                 .withReporter(member.handle());
     }
 
-    /** Reads each catalogue at most once, so that a member cannot cause repeated searches by inventing codes. */
+    /**
+     * Returns the problem code with the given ID, or null if no module defines it. Each catalogue is indexed only once,
+     * so a member cannot cause repeated searches by inventing IDs.
+     */
     private synchronized @Nullable ProblemCode find(String id) {
         if (codes.isEmpty()) {
             index(List.of(RoutingProblem.values()));
@@ -228,8 +237,8 @@ public final class ReportedProblems implements MembershipEvents {
     }
 
     /**
-     * Replaces characters that chat programs displaying alerts could interpret as disguised links or as mentions of all
-     * users.
+     * Removes chat markup from a tenant's text. Alerts may be posted to a chat, where the text could otherwise contain
+     * a disguised link or a mention such as "&#64;everyone".
      */
     private static String withoutMarkup(String text) {
         return text.replaceAll("[<\\[]", "(")
@@ -249,8 +258,8 @@ public final class ReportedProblems implements MembershipEvents {
         } else if (reported.state().isEmpty() && reported.code().definition().isAboutMachine()) {
             problem = reported;
         } else {
-            // Wrap the problem in a generic "backend reports a problem". Its own summary is about more than the
-            // member's machine, and a member is not trusted to make such claims.
+            // A member is trusted to make statements only about its own machine, and this problem's headline says more
+            // than that. Show it under the neutral headline "<machine> reports a problem".
             problem = RoutingProblem.BACKEND_REPORTS_PROBLEM
                     .of(reported.object())
                     .withSeverity(reported.severity())

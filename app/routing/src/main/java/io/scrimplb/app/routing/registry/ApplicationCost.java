@@ -21,15 +21,16 @@ record ApplicationCost(int loops) {
     private static final int ENDPOINT_PER_LOOP = 1_000;
 
     /**
-     * Bytes per combination of host and path. The routing table needs less, but the admin API lists every combination.
+     * Estimated heap bytes per route, which is one combination of host and path. Routing alone needs less, but the
+     * estimate must also cover the admin API, which lists every route separately.
      */
     private static final int ROUTE = 500;
 
     private static final int ROUTE_PER_CHAR = 4;
 
     /**
-     * Bytes per character of settings. The measured values are 18 for short networks in {@code allow}, and 15 for
-     * filters that each set one short header.
+     * Estimated heap bytes that parsed settings need per character of their JSON text. We measured 18 for an {@code
+     * allow} list of short networks, and 15 for filters that each set one short header.
      */
     private static final int SETTINGS_PER_CHAR = 20;
 
@@ -54,7 +55,7 @@ record ApplicationCost(int loops) {
         return ENDPOINT + (long) loops * ENDPOINT_PER_LOOP;
     }
 
-    /** Returns the cost of an endpoint, including its settings. */
+    /** Returns the heap cost in bytes of one endpoint with the settings in {@code terms}. */
     long endpoint(Offer.Terms terms) {
         return endpoint()
                 + settings(terms.written())

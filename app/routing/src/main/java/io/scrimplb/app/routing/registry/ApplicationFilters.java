@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The filters of an application that has no endpoint at the moment. */
+/** Works out which filters to run for an application while it has no backend to supply them. */
 final class ApplicationFilters {
     private static final RespondSpec GONE =
             new RespondSpec(503, "", RespondSpec.PLAIN_TEXT, "the application has no backend at the moment\n");
@@ -19,11 +19,14 @@ final class ApplicationFilters {
     private ApplicationFilters() {}
 
     /**
-     * Returns the filters for an application that has no endpoints left. It keeps its last filters, and also gets any
-     * protection that the operator has configured in the meantime.
+     * Returns the filters for an application whose backends have all left. The application keeps its last filters, and
+     * gains any protective filters that the operator has configured since.
      *
-     * <p>If the departed backend defined a {@code respond} filter, that filter now answers with 503. The old content is
-     * thus no longer served, but blocked paths stay blocked.
+     * <p>A {@code respond} filter that came from a backend is changed to answer 503, so that its old content is no
+     * longer served. It is not simply removed, because it may be there to block a path.
+     *
+     * @param last the filters with which the application was last served
+     * @param ofOperator the filters that the operator now configures for the application
      */
     static List<FilterSpec> remembered(List<FilterSpec> last, List<FilterSpec> ofOperator) {
         List<FilterSpec> kept = new ArrayList<>(last);
@@ -38,7 +41,8 @@ final class ApplicationFilters {
         Set<String> headers = replacedHeaders(wanted);
         headers.removeAll(replacedHeaders(filters));
         if (!headers.isEmpty()) {
-            // This filter goes first, so that it removes only headers that the client sent, not those that filters set.
+            // Strip the request headers that the wanted filters would have replaced, so that clients cannot forge them.
+            // Do this before all other filters, or the headers that those filters set would be stripped too.
             filters.add(
                     0,
                     new HeadersSpec(new HeaderEditSpec(Map.of(), Map.of(), List.copyOf(headers)), HeaderEditSpec.NONE));

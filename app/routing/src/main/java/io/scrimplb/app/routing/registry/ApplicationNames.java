@@ -29,7 +29,7 @@ import java.util.UUID;
  */
 public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled) {
     /**
-     * Assigns no unqualified names to tenants. All their applications get qualified names, such as {@code
+     * The naming rules without exceptions: every tenant's application gets a qualified name, such as {@code
      * blog@example.com}.
      */
     static final ApplicationNames NONE = new ApplicationNames(Map.of(), Map.of());
@@ -72,10 +72,11 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     }
 
     /**
-     * Returns whether a tenant matches the {@code owner} setting of an application name.
+     * Returns whether a tenant is the one that the operator means by an {@code owner} setting. The setting identifies a
+     * tenant by a domain or port, which must appear in the tenant's {@code routes}.
      *
-     * <p>If the tenant's token allows every domain, announcing the owner's domain proves nothing. Such a tenant must
-     * also use the owner's port, or the default port if the setting names none.
+     * <p>A domain alone does not identify a tenant whose token allows every domain. Such a tenant must also use the
+     * port from the setting, or the default port if the setting has none.
      */
     private static boolean isOwner(ApplicationOwner owner, Claims rights, RouteSet routes, int defaultPort) {
         boolean atPort = owner.port()
@@ -123,8 +124,8 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     }
 
     /**
-     * Returns the {@code owner} value that identifies the tenant in a qualified name. An operator can set this value to
-     * let the tenant use the plain name, such as {@code blog} instead of {@code blog@example.com}.
+     * Returns what an operator must write in the {@code owner} setting to give a tenant's application its plain name.
+     * For example, the value {@code example.com} turns {@code blog@example.com} into {@code blog}.
      */
     static String ownerOf(String qualified) {
         String place = qualified.substring(qualified.indexOf('@') + 1);

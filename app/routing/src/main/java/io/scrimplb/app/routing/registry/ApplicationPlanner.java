@@ -54,7 +54,10 @@ final class ApplicationPlanner {
     private static final Comparator<EndpointSpec> ENDPOINT_ORDER = Comparator.comparing(EndpointSpec::member)
             .thenComparing(endpoint -> endpoint.address().toString());
 
-    /** The check of an application that sets {@code "health": {}}. */
+    /**
+     * The default health check, which only opens a connection. It is what an application gets with {@code "health":
+     * {}}.
+     */
     private static final Optional<HealthCheckSpec> CONNECT = ApplicationDefaults.BUILT_IN
             .with("{\"health\": {}}", refusal -> {})
             .flatMap(settings -> settings.health().check());
@@ -87,8 +90,8 @@ final class ApplicationPlanner {
     private final Map<String, EndpointStatus.Origin> origins = new HashMap<>();
 
     /**
-     * The inputs, other than the policy, that affect every application. If any of them changes, all cached results are
-     * discarded. {@code origins} can be left out because its entries never change once added.
+     * The inputs that affect every application, apart from the policy. Results from the previous plan can be reused
+     * only if this list is unchanged. The list omits {@code origins}, because a member's origin never changes.
      */
     private final List<Object> commonInputs;
 
@@ -125,8 +128,9 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Filters an earlier planner's results, keeping those that are still valid. A result is dropped if it is affected
-     * by a change to the policy or to {@code commonInputs}.
+     * Returns the {@code results} of the earlier planner {@code other} that this planner may reuse. A change to one
+     * application's configuration invalidates only that application's result. A change that affects all applications,
+     * such as a new listener, invalidates all results.
      */
     List<Planned> reusable(ApplicationPlanner other, List<Planned> results) {
         Set<String> reconfigured = policy.differences(other.policy).orElse(null);
@@ -267,9 +271,9 @@ final class ApplicationPlanner {
         double scale = weightScale(application.name(), serving);
         for (Offer offer : serving) {
             Branch branch = offer.terms().branch();
-            // Use the health check that this backend announced if it differs from the application's, for example
-            // because a new release changed the path. Any backend may add a missing check, but only the most trusted
-            // ones may override an existing check.
+            // A backend may announce a different health check than the rest of the application, for example because a
+            // new release moved the path. Use that check for this backend's endpoints. If the application already has a
+            // check, only its most trusted backends may deviate from it.
             Optional<HealthCheckSpec> ownCheck = offer.terms()
                     .settings()
                     .flatMap(own -> health(own.health(), protocol).check())
@@ -293,8 +297,9 @@ final class ApplicationPlanner {
                         suspected.contains(offer.source())
                                 || (branch != null && branch.state() == Branch.State.DOUBTED),
                         leaving.contains(offer.source()),
-                        // During maintenance, disable the endpoints of a non-HTTP application, because its clients
-                        // cannot be shown a maintenance page. Keep them enabled if some clients are still allowed in.
+                        // A non-HTTP application cannot show a maintenance page, so maintenance disables its endpoints
+                        // instead. The exception is maintenance with an allow list, because the listed clients still
+                        // need the endpoints.
                         !http
                                         && maintenance
                                                 .filter(spec -> spec.allowed().isEmpty())
@@ -355,7 +360,10 @@ final class ApplicationPlanner {
                 : listeners.get(port);
     }
 
-    /** Supplies the application's tenant or paths to a filter that needs them. */
+    /**
+     * Completes a filter with facts about its application. Compression and rate limits need to know the tenant, and
+     * rewrites need to know the application's paths.
+     */
     private static FilterSpec boundTo(RegisteredApplication application, FilterSpec filter) {
         if (filter instanceof CompressSpec compress) {
             return compress.of(application.tenant());
@@ -403,8 +411,9 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Adds a connect check if the application was registered through a lease and has no health check. No backend
-     * process watches such a server, so nothing else would notice when it stops.
+     * Returns {@code wanted}, adding a TCP connect check if it has no check and one of the application's servers was
+     * registered through the admin API (a lease). No backend process watches such a server, so nothing else would
+     * notice when it stops.
      */
     private HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
         boolean needed = wanted.check().isEmpty()
@@ -431,11 +440,11 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the application's connection settings, without the HSTS directive {@code includeSubDomains} if it is not
-     * permitted.
+     * Returns the connection settings of {@code decisive}, the offer that supplies the application's settings.
      *
-     * <p>A static application may always use the directive. For an announced application, the member must be allowed to
-     * serve all affected subdomains, and the host must not be {@code *}.
+     * <p>The HSTS directive {@code includeSubDomains} forces HTTPS on subdomains, which may belong to someone else. It
+     * is therefore removed unless the announcing member may serve all subdomains of {@code hosts}. A member can never
+     * use it on the host {@code *}. A static backend can always use it.
      */
     private ConnectionTerms terms(
             RegisteredApplication application, Offer decisive, Set<String> hosts, List<Finding> findings) {

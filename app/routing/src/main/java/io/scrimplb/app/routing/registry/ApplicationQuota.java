@@ -32,9 +32,9 @@ final class ApplicationQuota {
     static final int NAMES_PER_LIMITED_MEMBER = 500;
 
     /**
-     * Maximum total number of applications announced by members with join tokens, regardless of heap size. It is a
-     * quarter of the {@link ApplicationTable}'s capacity. Applications that they no longer announce may fill another
-     * quarter, which leaves half for fully trusted members.
+     * Maximum number of applications that all tenants together may announce, however large the heap is. This is a
+     * quarter of the {@link ApplicationTable}. Tenants' departed applications are remembered for a while and may fill a
+     * second quarter, so half of the table always remains for the operator.
      */
     static final int MAX_LIMITED_APPLICATIONS = ApplicationTable.MAX_APPLICATIONS / 4;
 
@@ -42,15 +42,20 @@ final class ApplicationQuota {
     private final long limitedBytes;
     private final long trustedBytes;
     private final Map<String, Use> used = new HashMap<>();
-    /** Sources that had offers rejected because the shared budget was exhausted, in order of rejection. */
+    /**
+     * The sources whose applications did not all fit into the shared budget, in order of rejection. Their announcements
+     * are tried again when room is freed.
+     */
     private final Set<String> waiting = new LinkedHashSet<>();
 
     private boolean freed;
 
     /**
+     * The part of the quota that one member uses.
+     *
      * @param rights the rights granted by the member's join token
-     * @param bytes the cost of the member's offers, excluding each application's base cost, which is shared by all
-     *     members
+     * @param bytes the heap cost of the member's endpoints and routes. An application's fixed cost is counted
+     *     separately, because several members may offer the same application
      * @param applications the names of the offered applications
      */
     private record Use(Claims rights, long bytes, Set<String> applications) {}
@@ -94,8 +99,8 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns how many heap bytes may be used to remember applications after their backends have left. This budget is
-     * for fully trusted members. It equals their unused quota plus a tenth of their total quota.
+     * Returns the heap budget in bytes for remembering the operator's applications after their backends have left. They
+     * may use whatever the operator's running applications leave of their quota, plus an extra tenth of that quota.
      */
     long trustedLeftovers() {
         return room(Claims.UNLIMITED) + trustedBytes / 10;
@@ -180,9 +185,9 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns a predicate that accepts a tenant's application if there is room for it. The predicate is stateful: each
-     * accepted application uses up room. The limit for all tenants together is {@link #MAX_LIMITED_APPLICATIONS}. The
-     * tenant with the given rights may use half of that.
+     * Returns a predicate that tests whether the tenant with {@code rights} has room for an application name. Each name
+     * that passes is counted, and leaves less room for the next. All tenants together may have {@link
+     * #MAX_LIMITED_APPLICATIONS} applications, and a single tenant half as many.
      */
     private Predicate<String> roomInTable(Claims rights) {
         Set<String> all = applications(other -> !other.unlimited());
@@ -206,8 +211,8 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns the bytes still available to a member. Members with identical token rights may together use at most half
-     * of the budget for tokens.
+     * Returns how many heap bytes are still available to a member with {@code rights}. All tenants share one budget,
+     * and a single tenant may use at most half of it. Members with identical token rights count as one tenant.
      */
     private long room(Claims rights) {
         if (rights.unlimited()) {
@@ -224,7 +229,10 @@ final class ApplicationQuota {
                         .sum();
     }
 
-    /** Trims an offer to the given size. Returns null if even one endpoint with one host does not fit. */
+    /**
+     * Drops endpoints, and then hosts, until the heap cost of {@code offer} is at most {@code bytes}. Returns null if
+     * even one endpoint with one host does not fit.
+     */
     private @Nullable Offer within(long bytes, Offer offer, @Nullable Offer before) {
         if (cost.offer(offer) <= bytes) {
             return offer;
@@ -234,7 +242,10 @@ final class ApplicationQuota {
         return cut.routes().isEmpty() ? null : cut;
     }
 
-    /** Drops endpoints until the offer is within the limits, but keeps at least one endpoint. */
+    /**
+     * Drops endpoints until at most {@code count} remain and their heap cost is at most {@code bytes}. One endpoint
+     * always remains. New endpoints are dropped ahead of those that the previous offer, {@code before}, already had.
+     */
     private Offer cutEndpoints(Offer offer, int count, long bytes, @Nullable Offer before) {
         List<Offer.Entry> kept = new ArrayList<>(offer.entries());
         kept.sort(Comparator.comparing(

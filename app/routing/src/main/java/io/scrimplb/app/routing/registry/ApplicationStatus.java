@@ -49,7 +49,10 @@ public record ApplicationStatus(
         this(name, protocol, routes, endpoints, forgottenAt, 0, RolloutStatus.NONE, "");
     }
 
-    /** Returns a copy that includes the conditions reported by the proxy. */
+    /**
+     * Returns a copy with the live data that only the proxy knows: the health and load of each endpoint, and the number
+     * of queued requests.
+     */
     public ApplicationStatus with(UpstreamCondition condition) {
         Map<String, UpstreamCondition.OfEndpoint> known = new HashMap<>();
         condition.endpoints().forEach(endpoint -> known.put(endpoint.member() + ' ' + endpoint.backend(), endpoint));
@@ -70,9 +73,9 @@ public record ApplicationStatus(
 
     private RolloutStatus withStandIns(List<EndpointStatus> judged) {
         RolloutPlan plan = rollout.plan();
-        // Check whether all endpoints of the serving versions have stopped. Do not count WAITING endpoints, which are
-        // unused but still running. The old version's endpoints are in that state just after a promotion, while this
-        // plan may still list that version as serving.
+        // Check whether the versions that should get the requests are all down, in which case another version may be
+        // standing in. A WAITING endpoint is idle, not down. This matters just after a promotion, when the old
+        // version's endpoints are already WAITING but this rollout plan may not show the switch yet.
         boolean stopped = plan.versions().size() > 1
                 && judged.stream()
                         .filter(endpoint -> !plan.split().waits(version(endpoint)))

@@ -59,7 +59,7 @@ final class ApplicationTable {
     /** Names of the applications that each source offers now. */
     private final Map<String, Set<String>> namesBySource = new LinkedHashMap<>();
 
-    /** The endpoints that each away backend had when it left, by source. */
+    /** The last known endpoints of each backend that has left the cluster, keyed by the backend's handle. */
     private final Map<String, Endpoints> lastEndpoints = new HashMap<>();
 
     private Map<InetSocketAddress, Uptime> unreachable = Map.of();
@@ -103,12 +103,15 @@ final class ApplicationTable {
         lastEndpoints.putAll(previous.lastEndpoints);
     }
 
-    /** Sets the time of the changes that follow. */
+    /** Sets the current time, which later changes to the table use for their timestamps and deadlines. */
     void setTime(Uptime now) {
         context = new RegisteredApplication.Context(claims, unreachable.keySet(), now);
     }
 
-    /** Replaces an application with its changed copy, or removes it if nothing is left of it. */
+    /**
+     * Stores the new state of an application. An application that has neither offers nor routes left is removed from
+     * the table instead.
+     */
     private void store(RegisteredApplication application) {
         String name = application.name();
         leftovers.remove(name);
@@ -148,9 +151,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Plans the versions of the applications that have changed.
+     * Decides which versions get requests, for each application whose offers have changed since the last decision.
      *
-     * @param ongoing whether to include unchanged applications that have a rollout or an absent backend
+     * @param ongoing whether to also revisit unchanged applications that have a rollout or a backend that has left the
+     *     cluster
      */
     void planVersions(Rollouts rollouts, boolean ongoing, boolean settled, Instant now) {
         Set<String> versioned = rollouts.applications();
@@ -163,8 +167,8 @@ final class ApplicationTable {
     }
 
     /**
-     * For each protected application, records the competing definitions that are waiting to take over its routes. Those
-     * definitions are prevented from serving.
+     * Records who competes for the routes of each application that has protective filters, such as a password. These
+     * competitors are then barred from taking over, so that an outage of the application cannot remove its protection.
      */
     void followRivals(Instant now) {
         closed.followRivals(applications, now);
@@ -182,8 +186,9 @@ final class ApplicationTable {
     /** Sets the rules against which offers are validated. The caller must submit the affected offers again. */
     void setRules(ClaimPolicy policy, TokenDomains tokens) {
         validator = new OfferValidator(policy, tokens);
-        // Validate the entries for blocked paths without the domain reservations of join tokens. Otherwise, issuing a
-        // more specific token for a host would invalidate that host's entries and unblock its paths.
+        // ClosedPaths gets a validator that ignores which token a domain belongs to. Otherwise, issuing a more specific
+        // token for a host would take that host from its previous owner, and so unblock the paths that are blocked on
+        // that owner's behalf.
         closed.setValidator(new OfferValidator(policy, TokenDomains.NONE));
     }
 
@@ -200,7 +205,10 @@ final class ApplicationTable {
         return closed;
     }
 
-    /** Returns {@link RegisteredApplication#waitsForRemoval} for the named application, or false if it is unknown. */
+    /**
+     * Returns whether the named application is down until {@code scrimp remove} discards its old filters; see {@link
+     * RegisteredApplication#waitsForRemoval}. Returns false for an unknown name.
+     */
     boolean waitsForRemoval(String name) {
         RegisteredApplication application = applications.get(name);
         return application != null && application.waitsForRemoval();
@@ -270,7 +278,10 @@ final class ApplicationTable {
         limitRemembered();
     }
 
-    /** Returns the offers kept from absent backends, for the applications that no present member serves. */
+    /**
+     * Returns the last offers of backends that have left the cluster, where no other backend has fully taken over the
+     * application yet.
+     */
     private Stream<Offer> neededRetained() {
         return leftovers.values().stream().flatMap(application -> application.retained().needed().stream());
     }
@@ -299,7 +310,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Applies the result of {@link ReachabilityChecks#unreachable}, and returns whether any application is affected.
+     * Records which endpoints of absent backends cannot be reached, as reported by {@link
+     * ReachabilityChecks#unreachable}. Returns whether this affects any application.
      */
     boolean setUnreachable(Map<InetSocketAddress, Uptime> next) {
         Set<InetSocketAddress> changed = Difference.keys(unreachable, next);
@@ -314,9 +326,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Removes all offers of a source, including retained offers.
+     * Removes all of a source's offers, including those that were kept after it left the cluster.
      *
-     * @param onPurpose whether to immediately release the routes that no other source offers
+     * @param onPurpose whether the removal is deliberate. If so, an application that loses its last offer releases its
+     *     routes at once, instead of keeping them for a while
      */
     void remove(String source, boolean onPurpose) {
         quota.remove(source);
@@ -326,7 +339,7 @@ final class ApplicationTable {
         limitRemembered();
     }
 
-    /** Removes the retained offer of a backend for one application. */
+    /** Drops the offer for application {@code name} that was kept when the backend {@code source} left the cluster. */
     void removeRetained(String source, String name) {
         change(name, application -> application.withoutRetained(source, context));
     }
@@ -353,10 +366,11 @@ final class ApplicationTable {
     }
 
     /**
-     * Registers the tenants' applications again, because their names may have changed. An old name that is no longer
-     * used is removed immediately, instead of being remembered as a lost application.
+     * Registers the tenants' applications again after a change that may rename them, for example from {@code
+     * blog@example.com} to {@code blog}. An application that disappears normally keeps its routes for a while, but an
+     * old name releases them at once.
      *
-     * @param replaceAll replaces the offers of all sources, including absent sources
+     * @param replaceAll submits the offers of all sources again, including backends that have left the cluster
      */
     void rename(Runnable replaceAll) {
         List<String> served = namesOf(RegisteredApplication::hasOffers);
@@ -407,9 +421,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Enforces the heap quota of trusted members, which are those with the cluster secret. If the quota is exceeded,
-     * applications that they no longer announce are forgotten, oldest first. This makes room for their running
-     * applications.
+     * Limits the heap used for remembering the operator's applications after their backends have left. Those that have
+     * been gone longest are forgotten first, to make room for running applications.
      */
     private void limitTrustedRemembered() {
         List<RegisteredApplication> latestFirst = leftovers.values().stream()

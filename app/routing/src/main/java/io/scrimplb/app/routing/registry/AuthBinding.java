@@ -30,8 +30,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Binds each {@code auth} filter to its owner and login, and decides which cookies and passwords must be withheld from
- * each application. An instance is used for a single spec.
+ * Completes each {@code auth} filter with the tenant that it belongs to and the login service that it names. Also
+ * decides which cookies and passwords to strip from each application's requests, so that tenants cannot read other
+ * people's credentials. An instance is used for a single spec.
  */
 final class AuthBinding {
 
@@ -143,7 +144,10 @@ final class AuthBinding {
         return Optional.of(login);
     }
 
-    /** Reports a login misconfiguration if it affects any host. */
+    /**
+     * Reports that application {@code name} cannot use its login service on the {@code affected} hosts. Does nothing if
+     * that list is empty.
+     */
     private void report(String name, List<String> affected, LoginMisfit misfit) {
         if (!affected.isEmpty()) {
             report(RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
@@ -274,7 +278,10 @@ final class AuthBinding {
                                                 && value.matches("basic +[^ *].*")));
     }
 
-    /** Returns the tenants that receive an application's requests, possibly alongside the operator. */
+    /**
+     * Returns the tenants that can see the requests of application {@code name}, because they own it or run one of its
+     * endpoints. The operator is not listed.
+     */
     private Set<String> tenants(String name) {
         RegisteredApplication application = application(name);
         return Stream.concat(

@@ -14,8 +14,8 @@ import java.util.Optional;
  */
 final class CertificateQuota {
     /**
-     * Maximum number of names for members with identical token rights. Let's Encrypt issues 50 certificates per
-     * registered domain per week.
+     * Maximum number of host names for which one tenant gets certificates. Members with identical token rights count as
+     * one tenant. The value matches the Let's Encrypt limit of 50 certificates per registered domain per week.
      */
     static final int MAX_NAMES_PER_TOKEN = 50;
     /**
@@ -41,8 +41,9 @@ final class CertificateQuota {
     private boolean refused;
 
     /**
-     * Returns a copy of this quota for the next routing plan. In the copy, each host name is marked as released until
-     * that plan requests it again. Names that were released long enough ago are dropped.
+     * Returns a copy of this quota for the next routing plan. The copy treats every host name as unused until {@code
+     * grant} is called for it again. Names that have been unused for {@code COUNTED} are dropped, which frees their
+     * quota.
      */
     CertificateQuota next(Uptime now) {
         CertificateQuota next = new CertificateQuota();
@@ -59,8 +60,8 @@ final class CertificateQuota {
     }
 
     /**
-     * Requests quota for a name and returns whether its certificate may be ordered. Names for which {@link #has} is
-     * true should be requested first.
+     * Counts {@code host} toward the quota of the tenant with {@code rights}, and returns whether a certificate may be
+     * ordered for it. Call this first for the hosts that are already counted (see {@link #has}), and then for new ones.
      */
     boolean grant(Claims rights, String host) {
         Map<String, Uptime> own = names.computeIfAbsent(rights, token -> new HashMap<>());
@@ -81,8 +82,8 @@ final class CertificateQuota {
     }
 
     /**
-     * Returns when quota will become available for a rejected name. Returns empty if no name was rejected or no name
-     * has been released.
+     * Returns when to retry the host names that exceeded the quota, which is when the next unused name stops counting.
+     * Returns empty if no name was rejected or all counted names are still in use.
      */
     Optional<Uptime> deadline() {
         return !refused

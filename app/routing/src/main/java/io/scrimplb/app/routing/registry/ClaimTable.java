@@ -32,7 +32,7 @@ final class ClaimTable {
         this.policy = policy;
     }
 
-    /** Continues from the table of the previous plan. Its maps are shared until the first change. */
+    /** Creates a copy-on-write copy of {@code previous}, the table of the previous plan. */
     ClaimTable(ClaimTable previous) {
         this(previous.policy);
         hosts = previous.hosts;
@@ -69,7 +69,7 @@ final class ClaimTable {
         return sequence;
     }
 
-    /** Returns the claims on each host, in order of priority. */
+    /** Returns, for each host, the paths that applications have requested on it, highest priority first. */
     SortedMap<String, List<RouteClaim>> hosts() {
         return Collections.unmodifiableSortedMap(hosts);
     }
@@ -98,8 +98,8 @@ final class ClaimTable {
     }
 
     /**
-     * Replaces an application's reserved routes. The {@link ClosedPaths} class reserves them in case the application
-     * disappears. They are kept separately from the routes that the application itself requests.
+     * Replaces the routes to block if {@code application} disappears; see {@link ClosedPaths}. The routes that the
+     * application requests for normal service are stored separately and do not change.
      */
     void replaceClosed(
             String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
@@ -107,9 +107,10 @@ final class ClaimTable {
     }
 
     /**
-     * Lets the files of a source take paths, hosts and ports from its containers.
+     * Resolves conflicts among one backend's applications in favour of those defined in files. They take any contested
+     * path, host or port from the applications defined by container labels.
      *
-     * @param ofContainers the hosts that the containers claim
+     * @param ofContainers the hosts that the backend's containers request
      */
     void preferFiles(FilePriority priority, Set<String> ofContainers) {
         for (String host : ofContainers) {
@@ -126,11 +127,12 @@ final class ClaimTable {
     }
 
     /**
-     * Gives applications defined in files priority over the same owner's containers, where both claim the same path on
-     * this host.
+     * Where an application file and a container of the same owner request the same path on {@code host}, lets the file
+     * win.
      *
-     * <p>The files' claims move directly ahead of the container's claim and keep their relative order. Moving the
-     * container back instead could hand the path to a third application that is waiting for it.
+     * <p>The requests for a path form a queue, and the files move directly ahead of the container, keeping their
+     * relative order. Moving the container back instead could hand the path to a third application that is queued
+     * between them.
      */
     private void moveFilesForward(String host, FilePriority priority) {
         for (RouteClaim claim : at(host)) {
@@ -256,7 +258,10 @@ final class ClaimTable {
             touched.add(port);
         }
 
-        /** Returns the application's new claims on a host, in order of priority. */
+        /**
+         * Builds the application's new claims on {@code host}, highest priority first. A path that is already among its
+         * current claims, {@code own}, keeps its age, because the oldest claim on a path wins.
+         */
         private List<RouteClaim> claimsAt(String host, List<RouteClaim> own) {
             List<RouteClaim> created = new ArrayList<>();
             for (RouteClaim.Request one : requests) {

@@ -33,15 +33,21 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
          */
         TRUSTED_REMEMBERED,
         /**
-         * A claim that blocks the routes of one of the operator's applications with 503; see {@link ClosedPaths}. It
-         * never expires.
+         * The rank of a placeholder that blocks the routes of an operator's application while that application does not
+         * serve them; see {@link ClosedPaths}. It never expires.
          */
         TRUSTED_CLOSED,
         /** A tenant's application. */
         LIMITED,
-        /** A tenant's application whose machines are gone. */
+        /**
+         * A tenant's application whose backends have all left. It keeps its routes for a while, but any running
+         * application outranks it.
+         */
         LIMITED_REMEMBERED,
-        /** The {@link ClosedPaths} of tenants. */
+        /**
+         * The rank of a placeholder that blocks the routes of a tenant's application while that application does not
+         * serve them; see {@link ClosedPaths}.
+         */
         LIMITED_CLOSED;
 
         boolean limited() {

@@ -29,14 +29,14 @@ import org.jspecify.annotations.Nullable;
 public record ClosedPath(
         String name, Claims rights, List<Place> places, long stampMillis, boolean removed, Rivals rivals) {
     /**
-     * Converts the size of an entry's text to routes, the unit of the storage limits. Every this many characters of
-     * names, domains, paths and rights count as one extra route.
+     * How many characters of text count as one route. The storage limits are expressed in routes, so long names,
+     * domains, paths and rights are charged as extra routes.
      */
     private static final int CHARS_PER_ROUTE = 100;
 
     /**
-     * How many domains an unparseable domain counts as toward the storage limits. The intended site is unknown, so the
-     * paths have to be blocked on all of the owner's sites.
+     * A domain that cannot be parsed counts as this many domains toward the storage limits. It is so expensive because
+     * we cannot tell which site was meant, and must block the paths on all of the owner's sites.
      */
     private static final int DOMAINS_IF_UNKNOWN = 50;
 
@@ -76,8 +76,9 @@ public record ClosedPath(
             @JsonProperty(required = true) List<String> paths,
             @JsonProperty("static") boolean permitted) {
         /**
-         * An empty set of routes, for an entry that only records a container's protective filters. It is used when the
-         * container's requests cannot fall through to another application, so that no route needs blocking.
+         * A placeholder with no routes to block. It is used for a container whose requests could never fall through to
+         * another application. Such a container still needs a {@code ClosedPath}, because that is where its protective
+         * filters are remembered.
          */
         static final Place NOWHERE = new Place(ApplicationProtocol.HTTP, null, List.of(), List.of(), false);
 
@@ -112,8 +113,8 @@ public record ClosedPath(
         }
 
         /**
-         * Returns whether one of the domains could not be parsed. In that case, all paths except the root are closed on
-         * all of the owner's sites.
+         * Returns whether one of the domains could not be parsed. The intended site is then unknown, so these paths
+         * (except {@code /}) are blocked on all sites of the application's owner.
          */
         boolean hasUnknownDomain() {
             return domains.contains(Application.UNKNOWN_DOMAIN);

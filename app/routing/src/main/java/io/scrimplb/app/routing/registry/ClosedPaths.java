@@ -45,50 +45,54 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClosedPaths {
     /**
-     * Maximum number of routes recorded for the operator, as counted by {@link ClosedPath#routes}. Once this limit or
-     * one of the two tenant limits below is reached, new routes are not recorded. Closed routes are never reopened to
-     * make room.
+     * Maximum number of the operator's routes that can be recorded for blocking, as counted by {@link
+     * ClosedPath#routes}. At the limit, new routes are not recorded. Old ones are never dropped to make room, because
+     * that would unblock them. The two tenant limits below work the same way.
      */
     static final int MAX_ROUTES_OF_OPERATOR = 5_000;
 
-    /** Maximum number of routes in the entries of one tenant. */
+    /** Maximum number of routes that can be recorded for blocking, per tenant. */
     static final int MAX_ROUTES_PER_TENANT = 500;
 
-    /** Maximum number of recorded routes, summed over all tenants. */
+    /** Maximum number of routes that can be recorded for blocking, for all tenants together. */
     static final int MAX_ROUTES_OF_TENANTS = 5_000;
 
     /**
-     * Maximum number of routes in all tombstones. A tombstone records that closed paths were reopened. The oldest
-     * tombstones are dropped first. Even if every limit in this class is reached, the entries fit into a 3 MB file.
+     * Maximum total size of the tombstones, measured in routes like the other limits. A tombstone records that an
+     * application's routes were unblocked, so that a stale copy of its entry cannot block them again. The oldest
+     * tombstones are dropped first.
+     *
+     * <p>Together, the limits in this class keep the saved file within 3 MB.
      */
     static final int MAX_REOPENED = 2_000;
 
     /**
-     * Maximum number of entries, per owner, that only record the protective filters of a container that is gone. These
-     * entries block no routes and are invisible to users, so nobody removes them. Without this limit they would
-     * eventually use up the space for all entries.
+     * Maximum number of departed containers, per owner, that are remembered only for their protective filters. Their
+     * entries block no routes, so users never see or remove them. Without this limit, they would pile up until no other
+     * entry fits.
      */
     private static final int MAX_GONE_CONTAINERS = 50;
 
     /**
-     * How long an application must be without a backend before it is reported as closed. This is longer than a restart
-     * takes.
+     * How long an application must be without a backend before a warning says that its routes are blocked. The delay
+     * keeps an ordinary restart from causing a warning.
      */
     private static final Duration REPORT_AFTER = Duration.ofSeconds(15);
 
     /**
-     * Maximum number of closed applications reported per owner. It also limits the number of sites listed in one
-     * report.
+     * Maximum number of warnings about blocked applications, for the operator and for each tenant. Also the maximum
+     * number of sites listed in one warning.
      */
     private static final int MAX_REPORTED = 20;
 
     /**
-     * The definition that a source gives for one endpoint of an application.
+     * The facts about one endpoint's definition that decide whether its routes are blocked when the application stops
+     * serving them.
      *
      * @param rights the rights of the application's owner
-     * @param closes whether the definition has protection or cannot be read
+     * @param closes whether the routes need blocking, because the definition has protective filters or cannot be read
      * @param readable false if only the routes of the definition are known
-     * @param accepted whether no part of the definition was refused. Only an accepted definition replaces earlier ones
+     * @param accepted whether the definition was accepted in full. Only then does it replace earlier definitions
      * @param ofContainer whether the definition comes from the labels of a container
      */
     record Definition(
@@ -112,7 +116,10 @@ final class ClosedPaths {
         }
     }
 
-    /** An application and its owner. */
+    /**
+     * Identifies an entry by application name and owner. The owner, which is the operator or a tenant, is represented
+     * by its rights.
+     */
     record Key(String name, Claims rights) {
         Key(Claimant claimant) {
             this(claimant.application(), claimant.rights());
@@ -123,17 +130,24 @@ final class ClosedPaths {
         }
     }
 
-    /** @param readable false if only the routes of the definition could be parsed */
+    /**
+     * Routes that a source currently defines, and that must be blocked whenever the application does not serve them.
+     *
+     * @param readable false if only the routes of the definition could be parsed
+     */
     private record Offered(Key key, Place place, boolean readable) {}
 
     private record PortPath(int port, String path) {}
 
     private final ClaimTable claims;
 
-    /** The entries by application name, with one entry per owner. The lists are immutable. */
+    /**
+     * The routes recorded for blocking, by application name. If several owners use the same name, each has its own
+     * element in the list. The lists are immutable.
+     */
     private final Map<String, List<ClosedPath>> entries = new TreeMap<>();
 
-    /** The routes that are currently reserved in the claim table for each closed-path entry, by application name. */
+    /** The routes that this class has reserved in the claim table in order to block them, by application name. */
     private final Map<String, List<RouteClaim.Request>> requests = new HashMap<>();
 
     /**
@@ -142,7 +156,9 @@ final class ClosedPaths {
      */
     private final Set<String> withUnknownDomain = new TreeSet<>();
 
-    /** For each current source, its application definitions that are either protected or unreadable. */
+    /**
+     * The definitions that have protective filters or cannot be read, keyed by the source that currently provides them.
+     */
     private final Map<String, Set<Offered>> offered = new HashMap<>();
 
     private final Map<Claims, Integer> routesByOwner = new HashMap<>();
@@ -176,18 +192,25 @@ final class ClosedPaths {
         validator = next;
     }
 
-    /** Recomputes the routes that each entry reserves. Call it after the policy of the claim table has changed. */
+    /**
+     * Recomputes which routes to block. Call this after the claim table gets a new policy, because the result depends
+     * on settings such as the default port and the allowed domains.
+     */
     void policyChanged() {
         entries.keySet().forEach(this::claim);
     }
 
-    /** Replaces the application definitions that a source currently provides. */
+    /**
+     * Replaces the application definitions of {@code source}. The routes of definitions that have protective filters or
+     * cannot be read are recorded for blocking. Routes that the new definitions supersede are unblocked.
+     */
     void define(String source, List<Definition> definitions, Instant now) {
         Set<Offered> own = new LinkedHashSet<>();
         for (Definition definition : definitions) {
             if (definition.needsEntry()) {
-                // When a definition becomes unreadable, its source keeps serving the last valid version. If both have
-                // the same routes, count the definition as readable.
+                // A source can send an application twice: a definition that has become unreadable, and the last valid
+                // one, which it keeps serving. If both have the same routes, those routes are still served, so treat
+                // them as readable.
                 boolean readable = definition.readable()
                         || definitions.stream()
                                 .anyMatch(other -> other.readable()
@@ -209,8 +232,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Limits the number of entries that an owner has for departed containers, by dropping the oldest. The limit is
-     * {@link #MAX_GONE_CONTAINERS}.
+     * Forgets the filters of the oldest departed containers of {@code owner}, keeping the newest {@link
+     * #MAX_GONE_CONTAINERS}. Entries that block routes are not affected.
      */
     private void forgetGoneContainers(Claims owner, Instant now) {
         Set<Key> present = allOffered().stream().map(Offered::key).collect(Collectors.toSet());
@@ -263,7 +286,11 @@ final class ClosedPaths {
         }
     }
 
-    /** Updates the {@link Rivals} of all entries. */
+    /**
+     * Records which applications and endpoints currently compete for the routes of each application with protective
+     * filters. These {@link Rivals} must be known in advance, so that they cannot take over the routes when that
+     * application stops.
+     */
     void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
         withUnknownDomain.forEach(this::claim);
         Map<Key, Rivals> found = new HashMap<>();
@@ -281,8 +308,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Adds an application's excluded definitions to its known rivals. A rival is a definition that must not take over
-     * the application's routes. A definition is excluded if it has different filters or a different owner.
+     * Returns {@code known}, updated with the competitors that use the application's own name. These are offers with
+     * different filters or from a different owner, which must not take over when the application's current endpoints
+     * stop.
      */
     private Rivals withOffers(Rivals known, Key key, RegisteredApplication application) {
         Rivals rivals = application.withoutSettled(known);
@@ -296,16 +324,17 @@ final class ClosedPaths {
         }
         Offer decisive =
                 application.mayHaveRivals() ? application.decisiveOffer().orElse(null) : null;
-        // Record the current filters, unless they come from an outdated container. Another load balancer may have
-        // reported a newer container that is not in effect here yet.
+        // Remember which filters protect the application now, and exclude the endpoints that conflict with them. Skip
+        // this if the filters come from an outdated container. That can happen when another load balancer has just told
+        // us about a newer container.
         return decisive != null && rivals.newerThan(decisive).isEmpty() && isProtected(application.name(), decisive)
                 ? application.withLeftOut(application.withContainersInForce(rivals, decisive), decisive)
                 : rivals;
     }
 
     private boolean isProtected(String name, Offer offer) {
-        // A source can have several definitions with the same name. Finding the name is therefore not enough: also
-        // check that this particular definition is protected.
+        // Check this offer's own settings as well as its name. A source can have several definitions with the same
+        // name, and only some of them may have protective filters.
         return offered
                         .getOrDefault(offer.isStatic() ? Source.Configuration.handleOf(name) : offer.source(), Set.of())
                         .stream()
@@ -326,13 +355,13 @@ final class ClosedPaths {
     }
 
     /**
-     * Records which applications compete for a protected route. For each closed-path entry on the route, the other
-     * applications that request the route become the entry's rivals. A protected application with the same owner as the
-     * entry is not a rival.
+     * Finds the applications that must not inherit one route when the application that protects it with filters stops,
+     * and adds them to {@code found}. An application of the same owner that also has protective filters is a valid
+     * replacement, and is not added.
      *
-     * @param inOrder the applications that request the route, in order of priority
-     * @param present the entries that some source currently defines
-     * @param found the rivals of each entry, which this method extends
+     * @param inOrder the applications that request the route, highest priority first
+     * @param present the entries whose application some source currently defines
+     * @param found the competitors recorded for each entry so far
      */
     private void addClaimants(List<Claimant> inOrder, Set<Key> present, Map<Key, Rivals> found) {
         for (Claimant closed :
@@ -347,8 +376,9 @@ final class ClosedPaths {
                         || (isProtected && !(foreign && other.rank().closed()))) {
                     continue;
                 }
-                // Decide whether the other application must be kept off this route. Of two protected applications, the
-                // one that requested the route later is kept off, even after the earlier one has gone.
+                // Decide whether to bar the other application from taking over this route. If both applications have
+                // protective filters, the one that requested the route later is barred, and stays barred after the
+                // earlier one has gone.
                 boolean waits = isProtected
                         ? closed.compareTo(other) < 0 && !shareProtection(closed, other, inOrder)
                         : behind || (foreign && !present.contains(key));
@@ -362,8 +392,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns whether two tenants share an application and protect it in the same way. This is the case if both tenants
-     * currently serve the application, or if the operator has set the application's filters.
+     * Returns whether {@code one} and {@code other} are two tenants that run the same application behind the same
+     * filters, so that either may take over from the other. The filters are known to match if both tenants are serving
+     * the application now, or if the operator has set them.
      */
     private boolean shareProtection(Claimant one, Claimant other, List<Claimant> all) {
         List<Key> serving = all.stream()
@@ -375,7 +406,10 @@ final class ClosedPaths {
                         || validator.isProtected(one.application(), null));
     }
 
-    /** Replaces the rivals of an entry. Returns the new entry, or empty if nothing has changed. */
+    /**
+     * Stores {@code rivals} as the competitors for the routes of the application that {@code key} identifies. Returns
+     * the updated entry, or empty if nothing was changed.
+     */
     private Optional<ClosedPath> setRivals(Key key, Rivals rivals, Instant now) {
         Optional<ClosedPath> next = find(key)
                 .filter(entry -> !entry.places().isEmpty() && !entry.rivals().equals(rivals))
@@ -396,16 +430,16 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the applications that are blocked from taking over protected routes. Each application name is mapped to
-     * the closed-path entries that block it.
+     * Returns which applications are barred from which routes. Each key names an application that competes for routes
+     * that other applications protect with filters. The value identifies those other applications.
      */
     Map<String, Set<Key>> obstacles() {
         Map<String, Set<Key>> obstacles = new HashMap<>();
         for (ClosedPath entry : all()) {
             for (String rival : entry.rivals().waitingApplications()) {
-                // Keep the competing application off the entry's routes, with two exceptions. (1) It is also protected
-                // and has the same owner, so it counts as a replacement. (2) The two would block each other, which
-                // happens when load balancers disagree about which tenant was first.
+                // A competitor is normally barred from this entry's routes. Let it pass if it has the same owner and
+                // protective filters of its own, because it is then a valid replacement. Also let it pass if each
+                // application bars the other, which happens when load balancers disagree about which tenant came first.
                 boolean passes = entries.getOrDefault(rival, List.of()).stream()
                         .filter(own -> !own.equals(entry) && !own.places().isEmpty())
                         .anyMatch(own -> own.rights().equals(entry.rights())
@@ -419,8 +453,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Records the protected routes from the last known definitions of a backend that has left the cluster. The
-     * definitions may be out of date, so they never reopen a closed route or undo a {@code scrimp remove}.
+     * Records the routes to block for a backend that has left the cluster, using its last known {@code definitions}.
+     * These may be out of date, so they never unblock a route or undo a {@code scrimp remove}.
      */
     void defineAway(List<Definition> definitions, Instant now) {
         definitions.stream()
@@ -428,7 +462,10 @@ final class ClosedPaths {
                 .forEach(one -> close(one.key(), one.place(), now));
     }
 
-    /** Forgets the definitions of a source that has gone. The entries that were recorded for them remain. */
+    /**
+     * Notes that {@code source} no longer defines any application. The routes recorded for its applications are kept,
+     * because this is when they need blocking.
+     */
     void withdraw(String source) {
         setOffered(source, Set.of());
     }
@@ -441,7 +478,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the sources that currently define the given routes for an application. Unreadable definitions count too.
+     * Returns the sources that currently define the application {@code key} with the routes in {@code place}, whether
+     * or not the rest of their definition is readable.
      */
     private Stream<String> sources(Key key, Place place) {
         return Stream.concat(sources(new Offered(key, place, true)), sources(new Offered(key, place, false)));
@@ -458,15 +496,15 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the entries that {@code scrimp remove} would write, without changing anything. Routes for which a source
-     * still has a readable definition stay recorded.
+     * Computes the entries with which {@code scrimp remove} would unblock an application's routes, but does not store
+     * them. A route stays recorded if a remaining source has a readable definition for it.
      *
      * @param name the application's name as the requesting member knows it. The operator may also name a tenant's
      *     application
      * @param rights the rights of the requesting member
-     * @param withdrawing tests whether a source gives up its own definition with this command
-     * @param waitsForRemoval tests whether an application has excluded endpoints that the command should admit, even if
-     *     no route is reopened
+     * @param withdrawing tests whether the command also removes a source's definition
+     * @param waitsForRemoval tests whether an application is down because its old filters exclude its remaining
+     *     endpoints. The command then discards those filters, even if it unblocks no route
      */
     List<ClosedPath> removals(
             String name, Claims rights, Predicate<String> withdrawing, Predicate<String> waitsForRemoval, Instant now) {
@@ -490,8 +528,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns whether the entry that is about to be removed blocks any routes. Some entries block nothing and only
-     * record which filters protected a container.
+     * Returns whether the stored entry that {@code removal} would replace has any routes to block. Some entries have
+     * none, and only record which filters protected a container.
      */
     boolean closesRoutes(ClosedPath removal) {
         return places(new Key(removal)).stream().anyMatch(Place::canFallThrough);
@@ -526,9 +564,9 @@ final class ClosedPaths {
                             .ifPresent(taken::add);
                 }
             } else if (!newer && !isRemoved(new Key(other))) {
-                // Keep the local entry, which is newer, but add the competing definitions (rivals) from the peer's
-                // entry. The newer entry may come from a load balancer that started too late to see who had the route
-                // first.
+                // The local entry is newer and wins, but still copy the list of competing applications from the peer's
+                // entry. The newer entry may have been written by a load balancer that started too late to see who had
+                // the route first.
                 Key key = new Key(other);
                 setRivals(key, rivals(key).and(other.rivals()), now).ifPresent(taken::add);
             }
@@ -592,7 +630,11 @@ final class ClosedPaths {
         update(key, places -> places.add(place), now);
     }
 
-    /** @param change modifies the routes recorded in the entry, and returns whether the entry has to be written */
+    /**
+     * Edits the routes that are recorded for blocking under {@code key}.
+     *
+     * @param change modifies the set of routes in place, and returns true if the result should be stored
+     */
     private void update(Key key, Predicate<Set<Place>> change, Instant now) {
         Set<Place> places = new HashSet<>(places(key));
         if (change.test(places)) {
@@ -679,8 +721,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the routes to close. A domain that could not be parsed is replaced with all sites that belong to the
-     * application's owner.
+     * Returns the routes to block for {@code place}. If one of its domains could not be parsed, the intended site is
+     * unknown, so all sites of the owner with {@code rights} are substituted.
      */
     private List<Place> resolve(Place place, Claims rights) {
         if (!place.hasUnknownDomain()) {
@@ -693,8 +735,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the hosts to use for a definition whose domain could not be parsed. The definition's paths are closed on
-     * these hosts: the catch-all host, and every host on which the same owner serves one of the paths.
+     * Returns the hosts that an unparseable domain in {@code place} may have meant. These are the catch-all host, and
+     * every host on which the owner with {@code rights} has a route that matches one of the paths.
      */
     private List<String> sites(Claims rights, Place place) {
         Predicate<RouteClaim> getsPath = claim -> claim.kind() == Route.Kind.HTTP

@@ -32,12 +32,15 @@ import java.util.stream.Stream;
  */
 public record ContainerProtection(
         long createdMillis, @JsonInclude(NON_DEFAULT) long observedMillis, List<String> filters, long decidedAt) {
-    /** Tolerance for comparing observed times, which include the transmission delay of the announcement. */
+    /**
+     * How far apart two creation times on a load balancer's clock must be before one container counts as clearly older.
+     * These times are imprecise, because they include the time that the announcement spent in transit.
+     */
     private static final long MAX_DELAY_MILLIS = 10_000;
 
     /**
-     * Maximum number of recorded variants of equivalent filters, such as filters that differ only in logging. Further
-     * variants are treated as different filters.
+     * Maximum number of hashes kept in {@code filters}. There can be several, because containers may write equivalent
+     * filters in different ways. A variant beyond this limit is treated as a different set of filters.
      */
     private static final int MAX_SPELLINGS = 4;
 
@@ -61,8 +64,9 @@ public record ContainerProtection(
     }
 
     /**
-     * Merges the current state, {@code present}, into this record and returns the result. The recorded creation time
-     * never decreases, even if the newest container has been removed.
+     * Returns this record updated with {@code present}, which describes the containers that supply the application's
+     * filters now. The creation time never moves back, so removing the newest container does not let outdated ones back
+     * in.
      */
     ContainerProtection followedBy(ContainerProtection present) {
         boolean sameFilters = !Collections.disjoint(filters, present.filters);

@@ -101,10 +101,11 @@ record EndpointAddressRules(
     }
 
     /**
-     * The outcome for one application; at most one component is present.
+     * The result of checking an application's address. Both components are null if the application has no port to
+     * check.
      *
-     * @param address null if it is refused
-     * @param refusal why it is refused
+     * @param address the address to connect to, or null if it was refused
+     * @param refusal why the address was refused, or null
      */
     record Verdict(
             @Nullable InetSocketAddress address, @Nullable Problem refusal) {
@@ -115,7 +116,11 @@ record EndpointAddressRules(
         }
     }
 
-    /** Checks an endpoint's own address, or its backend's address if it has none. The same rules apply to both. */
+    /**
+     * Determines the address of an announced application, and checks that the member may direct traffic there. An
+     * endpoint such as a container can have its own address. Otherwise the backend's address is used, under the same
+     * rules.
+     */
     Verdict check(
             @Nullable InetAddress memberAddress,
             Announcement announcement,
@@ -231,8 +236,9 @@ record EndpointAddressRules(
     }
 
     /**
-     * Returns the address to use for a member with a join token, which is normally its source address. Its
-     * self-reported address is used if the token allows it, because the source address may belong to a NAT gateway.
+     * Chooses the address at which to reach a member that has a join token. Normally this is {@code seen}, the address
+     * that its connection comes from. That may be a NAT gateway, so the self-reported address {@code own} is preferred
+     * if the token allows it.
      */
     private static @Nullable InetAddress ofLimitedMember(
             @Nullable InetAddress own, @Nullable InetAddress seen, MemberFacts facts) {

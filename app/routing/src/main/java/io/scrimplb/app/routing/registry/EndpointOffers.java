@@ -29,7 +29,10 @@ import java.util.stream.Collectors;
  */
 final class EndpointOffers {
 
-    /** The names of this cluster's load balancers, as they appear in the path that an announcement has travelled. */
+    /**
+     * The names of this cluster's load balancers. An announcement that has already passed through one of them has gone
+     * round in a loop.
+     */
     private final Set<String> ownCluster = new HashSet<>();
 
     EndpointOffers(Sources sources) {
@@ -41,9 +44,10 @@ final class EndpointOffers {
     }
 
     /**
-     * @param entries the member's announced entries that share a name; must not be empty. The first entry determines
-     *     the protocol and listen port
-     * @param check creates the offer for a single entry
+     * Combines the endpoints that one member announces under the same application name into a single offer.
+     *
+     * @param entries one definition per endpoint; must not be empty. The first determines the protocol and listen port
+     * @param check validates one definition and converts it to an offer
      */
     Offer join(List<Application> entries, Function<Application, Offer> check) {
         Offer first = check.apply(entries.get(0));
@@ -93,10 +97,12 @@ final class EndpointOffers {
     }
 
     /**
-     * Converts each endpoint's offer to an entry of the combined offer.
+     * Converts the offers of individual endpoints to the entries of one combined offer, whose routes are {@code
+     * joined}.
      *
-     * <p>Each entry keeps the hash of the endpoint's own definition. An excluded endpoint (a {@linkplain Rivals rival})
-     * is recognized by that hash, so the hash must not change when other endpoints come and go.
+     * <p>Each entry keeps the definition hash that was computed from its own routes. A hash of the combined routes
+     * would change as other endpoints come and go, and an endpoint that is {@linkplain Rivals barred from serving}
+     * would no longer be recognized.
      */
     private static List<Offer.Entry> asEntries(Map<InetSocketAddress, Offer> accepted, RouteSet joined) {
         List<Offer.Entry> all = new ArrayList<>();

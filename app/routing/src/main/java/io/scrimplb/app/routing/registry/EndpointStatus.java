@@ -77,15 +77,18 @@ public record EndpointStatus(
     }
 
     /**
-     * Returns whether the member has stopped the endpoint deliberately, and it will serve again on demand or after
-     * restarting.
+     * Returns whether the endpoint is only paused, for a deploy or because it is asleep, and is expected to serve
+     * again.
      */
     public boolean isHeld() {
         return (facts.containsKey(EndpointFact.HELD) || facts.containsKey(EndpointFact.SLEEPING))
                 && !facts.containsKey(EndpointFact.UNHEALTHY);
     }
 
-    /** Returns whether the endpoint serves clients, either immediately or after a wait. */
+    /**
+     * Returns whether the endpoint can serve clients. An endpoint that is only asleep or paused for a deploy counts
+     * too, because requests can wait for it.
+     */
     public boolean serves() {
         return facts.isEmpty() || (isHeld() && facts.size() == 1);
     }
@@ -125,7 +128,10 @@ public record EndpointStatus(
                 socketAddress);
     }
 
-    /** Returns a copy marked as unhealthy, for a closed port that the proxy has not detected yet. */
+    /**
+     * Returns a copy that is marked as unhealthy from {@code since}. Use this when the endpoint's port is known to be
+     * closed but the proxy has not noticed yet.
+     */
     public EndpointStatus silentSince(Instant since) {
         Map<EndpointFact, Instant> more = new EnumMap<>(EndpointFact.class);
         more.put(EndpointFact.UNHEALTHY, since);

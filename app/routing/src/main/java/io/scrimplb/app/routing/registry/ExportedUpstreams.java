@@ -24,7 +24,10 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Determines which parts of each application a spec actually serves, after rejections and conflict resolution. */
+/**
+ * Works out what this load balancer announces to its parents in a tree. It starts from the proxy's spec, so that routes
+ * that were rejected or lost to another application are not announced.
+ */
 final class ExportedUpstreams {
 
     private final ApplicationDefaults defaults;
@@ -135,8 +138,11 @@ final class ExportedUpstreams {
     }
 
     /**
-     * Describes one version of an application for the parent load balancers. Settings are taken only from the {@code
-     * trusted} offers: from one with the same version if possible, and otherwise from the one with the highest version.
+     * Describes one version of an application for the parent load balancers.
+     *
+     * @param offers the offers that run this version, which supply the endpoints
+     * @param trusted the offers that may supply the settings. One that runs this version is preferred, and otherwise
+     *     the one with the highest version is used
      */
     private ExportedUpstream.Version version(String name, List<Offer> offers, List<Offer> trusted) {
         ApplicationVersion version = offers.get(0).terms().version();

@@ -4,7 +4,10 @@ import io.scrimplb.membership.Claims;
 import java.util.Collection;
 import java.util.Map;
 
-/** The application files of one source and the containers that give way to them. Both maps give the owner of each application name. */
+/**
+ * One backend's applications, divided into those defined in files and those defined by container labels. If both kinds
+ * request the same route, the file wins. Each map leads from an application's name to the rights of its owner.
+ */
 record FilePriority(Map<String, Claims> files, Map<String, Claims> containers) {
     boolean isFile(Claimant claimant) {
         return isAmong(files, claimant);
@@ -15,11 +18,11 @@ record FilePriority(Map<String, Claims> files, Map<String, Claims> containers) {
     }
 
     /**
-     * Returns whether a port or host must switch to the protocol that {@code waiting} needs. It must if {@code waiting}
-     * is defined in a file and conflicts only with containers of the same owner, because files take priority over
-     * containers.
+     * Returns whether the application {@code waiting} may take over a port or host that is now used with another
+     * protocol. Files take priority over containers, so it may if it is defined in a file and only containers of the
+     * same owner are in its way.
      *
-     * @param served the claimants that need the current protocol
+     * @param served the applications that need the current protocol
      */
     boolean displaces(Claimant waiting, Collection<Claimant> served) {
         return isFile(waiting)

@@ -22,18 +22,18 @@ record FilterHolders(List<Offer> offers) {
     static final FilterHolders NONE = new FilterHolders(List.of());
 
     /**
-     * Returns whether an offer's filters allow it to serve the application. If the offer has several endpoints, one
-     * acceptable endpoint is enough.
+     * Returns whether the filters of {@code offer} match the application's active filters, so that it may receive
+     * requests. If it has several endpoints, one match is enough.
      *
-     * @param decisive the offer that supplies the application's filters
+     * @param decisive the offer that supplies the active filters
      */
     static boolean admits(Offer decisive, Offer offer) {
         if (!offer.entries().isEmpty()) {
             return offer.byEndpoint().stream().anyMatch(entry -> admits(decisive, entry));
         }
         if (offer.isChild()) {
-            // For a child load balancer, compare only the rewrite filters, because it applies its own filters anyway. A
-            // rewrite that the child does not share could send it a path that it never announced.
+            // A child load balancer runs its own filters, so they need not match ours. It must have all our rewrite
+            // filters, though. Otherwise we could rewrite a request to a path that the child never announced.
             return decisive.filters().stream()
                     .filter(filter -> filter.unconditional() instanceof RewriteSpec)
                     .allMatch(offer.filters()::contains);
@@ -64,8 +64,8 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Returns whether an offer has different filters from the active ones and comes from a source that may not change
-     * them. Only the sources that announced the active filters may change them.
+     * Returns whether {@code offer} conflicts with the application's active filters and has no right to replace them.
+     * Only the sources that announced the active filters have that right.
      */
     boolean isStranger(Offer offer) {
         return !offers.isEmpty() && !offer.isChild() && !admits(offers.get(0), offer) && !isOfHolder(offer);

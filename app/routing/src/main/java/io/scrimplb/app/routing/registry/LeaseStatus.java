@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * An application that was announced without a backend process, as the status shows it.
+ * The status of a lease, which is an endpoint registered through the admin API instead of by a backend process.
  *
- * @param id as in {@link LeasedEndpoint}; also the member of its endpoint
+ * @param id the ID of the {@link LeasedEndpoint}, which also serves as the endpoint's member name
  * @param tenant the tenant whose token created the lease; empty for the operator
- * @param application what it is called here; empty if it was left out
- * @param hosts those that it may have, in lower case
- * @param allRoutes routes of all endpoints with the application's name; must not change
- * @param problems what it asked for and does not get, one line each
+ * @param application the name under which the application is registered; empty if it was rejected
+ * @param hosts the hosts that the lease may serve, in lower case
+ * @param allRoutes all routes of the application, including those requested by other endpoints; must not be modified
+ * @param problems one line for each reason why the lease is not served as requested
  */
 public record LeaseStatus(
         String id, String tenant, String application, Set<String> hosts, List<Route> allRoutes, List<String> problems) {

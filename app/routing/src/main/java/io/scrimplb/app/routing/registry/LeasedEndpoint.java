@@ -21,11 +21,14 @@ import java.util.TreeSet;
 public record LeasedEndpoint(String id, InetAddress address, Application application, MemberFacts facts) {
     /** Distinguishes lease IDs from member handles, which never contain this character. */
     private static final char MARK = '@';
-    /** Precedes the digest of the token's rights in an ID. This character cannot occur in a name or an address. */
+    /**
+     * In a tenant's lease ID, separates the address from the hash of the token's rights. This character cannot occur in
+     * a name or an address.
+     */
     private static final char TOKEN = '~';
     /**
-     * Length of the rights digest in hex digits. With 96 bits, it is infeasible to find domains that produce another
-     * tenant's ID.
+     * How many hex digits of the hash of a token's rights go into a lease ID. With 96 bits, a tenant cannot feasibly
+     * choose domains whose hash collides with another tenant's.
      */
     private static final int OWNER_DIGITS = 24;
 

@@ -20,7 +20,7 @@ final class LoginPlaces {
 
     private final List<LoginConfig> logins;
 
-    /** The names of the logins, by their hosts. */
+    /** Maps each host of an authentication service to the name of that service. */
     private final Map<String, String> byHost = new TreeMap<>();
 
     LoginPlaces(List<LoginConfig> logins) {

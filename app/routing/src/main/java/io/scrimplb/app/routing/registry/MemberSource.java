@@ -90,8 +90,8 @@ record MemberSource(
     }
 
     /**
-     * Returns the next deadline for an absent backend. At the first deadline, the backend is reported as missing. At
-     * the second, it is forgotten.
+     * Returns when this absent backend next changes state. A backend that left without notice is first reported as
+     * missing, and later forgotten. One that announced its shutdown is only forgotten.
      */
     Uptime deadline() {
         return away().missing() || saidGoodbye()
@@ -116,7 +116,10 @@ record MemberSource(
         return member.role() == Role.BACKEND;
     }
 
-    /** Returns whether the member has sent its announcement or is this process. */
+    /**
+     * Returns whether there is no need to wait for this member's announcement, because it has arrived or the member is
+     * this process.
+     */
     boolean isSettled() {
         return self || announcement != null;
     }

@@ -59,16 +59,21 @@ record Offer(
     record Entry(InetSocketAddress endpoint, Terms terms) {}
 
     /**
-     * The container that a definition comes from; see {@link ContainerProtection}.
+     * The age and filters of the container that defines an endpoint. {@link ContainerProtection} uses them to recognize
+     * outdated containers. The times come from {@link io.scrimplb.membership.NamedEndpoint}.
      *
-     * @param createdMillis as in {@link io.scrimplb.membership.NamedEndpoint}
-     * @param observedMillis as in {@link io.scrimplb.membership.NamedEndpoint}
-     * @param wasNew as in {@link io.scrimplb.membership.NamedEndpoint}
-     * @param filtersHash a hash of its own protective settings
+     * @param createdMillis the creation time on the backend's clock, in milliseconds since the epoch
+     * @param observedMillis the creation time on the load balancer's clock, or 0 if unknown
+     * @param wasNew whether the container was announced soon after its creation, which makes {@code observedMillis}
+     *     reliable
+     * @param filtersHash a hash of the protective settings in the container's labels
      */
     record Container(long createdMillis, long observedMillis, boolean wasNew, String filtersHash) {}
 
-    /** Splits this offer into one offer per entry. If it has no entries, returns just this offer. */
+    /**
+     * Splits an offer that combines several announced endpoints into one offer per endpoint, each with its own
+     * settings. Any other offer is returned as the only element.
+     */
     List<Offer> byEndpoint() {
         return entries.isEmpty()
                 ? List.of(this)
@@ -117,8 +122,8 @@ record Offer(
     }
 
     /**
-     * Returns a hash of the offer's owner, routes and own settings. It does not depend on the address, version or
-     * source.
+     * Returns a hash of the offer's owner, routes and own settings. The address, version and source are left out, so
+     * that the same definition is recognized wherever it is announced.
      */
     String definitionHash() {
         return terms.definitionHash() != null
@@ -155,7 +160,10 @@ record Offer(
                 leftOutAfter);
     }
 
-    /** Returns a request to claim this offer's routes. The request's rank depends on the offer's source. */
+    /**
+     * Returns this offer's routes together with their priority in a conflict. Static backends rank highest, then the
+     * operator's machines, then tenants.
+     */
     RouteClaim.Request request() {
         Claimant.Rank rank =
                 isStatic() ? Claimant.Rank.STATIC : rights.unlimited() ? Claimant.Rank.TRUSTED : Claimant.Rank.LIMITED;
@@ -186,7 +194,10 @@ record Offer(
                 source, protocol, usable, endpoints, routes.withHosts(hosts), rights, terms, List.copyOf(all), entries);
     }
 
-    /** Returns a copy restricted to the given entries. */
+    /**
+     * Returns a copy with only the endpoints in {@code kept}. The problem {@code refusal} explains why the others were
+     * dropped.
+     */
     Offer withEntries(List<Entry> kept, Problem refusal) {
         List<Problem> all = new ArrayList<>(refusals);
         all.add(refusal);
@@ -264,8 +275,8 @@ record Offer(
                 different.remove("rollout");
             }
             if (branch != null) {
-                // For a child load balancer, ignore differences in the settings that it applies itself, including how
-                // it connects to the application.
+                // A child load balancer applies some settings itself, such as how to connect to the application. Those
+                // settings have no effect here, so a difference in them is not a conflict.
                 different.removeIf(key -> !ApplicationSettings.isForParents(key) || key.equals(CONNECTION));
             }
             return different;

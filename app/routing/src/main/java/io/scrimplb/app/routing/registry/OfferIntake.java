@@ -64,7 +64,12 @@ final class OfferIntake {
         }
     }
 
-    /** Replaces the offers of the selected static backends, and removes those in {@code mayBeGone} that no longer exist. */
+    /**
+     * Validates the static backends whose names match {@code selected}, and replaces their offers.
+     *
+     * @param mayBeGone the names of backends that may have been deleted. Those that are no longer in {@code
+     *     configuration} are removed
+     */
     void replace(Source.Configuration configuration, Predicate<String> selected, Set<String> mayBeGone) {
         // If any static backend is currently rejected, revalidate all of them, not just the changed ones. The update
         // below clears all their recorded rejections, so those of unchanged backends would be lost.
@@ -163,7 +168,10 @@ final class OfferIntake {
         }
     }
 
-    /** Implements {@link Registry#closePathsOf} for one backend. */
+    /**
+     * Records which routes of a saved backend must be blocked while it is gone, without serving its applications; see
+     * {@link Registry#closePathsOf}.
+     */
     void closePathsOf(SavedBackend backend) {
         Claims rights = comparable(backend.facts().claims());
         applications.closed().defineAway(definitions(backend.member().id(), backend.announcement(), rights), now);
@@ -177,8 +185,8 @@ final class OfferIntake {
 
     /**
      * Converts an announced application to the form that {@link ClosedPaths} uses to decide which routes to block.
-     * Returns empty for a protected or unreadable application whose owner may not use any of its routes, because there
-     * is nothing to block.
+     * Returns empty if the routes would need blocking but none of them is permitted, because an owner may block only
+     * routes that it may serve.
      */
     private Optional<ClosedPaths.Definition> definition(String source, Application application, Claims rights) {
         String name = validator.name(application, rights);
@@ -210,7 +218,10 @@ final class OfferIntake {
                 && application.admission().test(offer);
     }
 
-    /** Returns the definition of a static backend. Its offer must already be in the table. */
+    /**
+     * Converts a static backend to the form that {@code ClosedPaths} uses to decide which routes to block. The
+     * backend's offer must already be in the table, because the result says whether that offer was accepted.
+     */
     private ClosedPaths.Definition definition(Application application) {
         String name = application.name();
         ClosedPath.Place place = ClosedPath.Place.of(application, true);
@@ -244,7 +255,10 @@ final class OfferIntake {
         return entry.rights().equals(rights) && entry.name().equals(validator.name(application, rights));
     }
 
-    /** Returns the offer that an application would produce, skipping the address check. Has no side effects. */
+    /**
+     * Validates an application as a dry run, and returns the offer that announcing it would produce. The address is not
+     * checked, and nothing is registered.
+     */
     Offer examine(Source source, Application application, MemberFacts facts) {
         var anywhere =
                 new EndpointAddressRules.Verdict(new InetSocketAddress(InetAddress.getLoopbackAddress(), 1), null);
@@ -253,8 +267,8 @@ final class OfferIntake {
     }
 
     /**
-     * Normalizes rights for comparison. The operator's machines get unlimited rights. For tenants, the domains are
-     * sorted and the addresses are dropped.
+     * Normalizes rights so that all machines of one owner have equal rights. The operator's machines get unlimited
+     * rights. For a tenant, the domains are sorted and the allowed addresses are dropped.
      */
     static Claims comparable(Claims claims) {
         return claims.isOperator()

@@ -77,7 +77,12 @@ final class OfferValidator {
 
     private long knownBytes;
 
-    /** @param application the application's name if the operator has overrides specific to it; otherwise empty */
+    /**
+     * A key in the cache of parsed settings.
+     *
+     * @param application the application's name if the operator has overrides for it. Otherwise empty, so that
+     *     applications with the same settings share a cache entry
+     */
     private record SettingsText(
             String application, @Nullable String own) {}
 
@@ -325,8 +330,8 @@ final class OfferValidator {
     }
 
     /**
-     * Resolves the routes recorded in a closed-path entry, and returns those that an owner with the given rights may
-     * use.
+     * Returns the routes to block for {@code place} under the current policy. Routes that {@code rights} do not allow
+     * are left out, so that a tenant cannot block someone else's site.
      */
     RouteSet routes(ClosedPath.Place place, Claims rights) {
         Request request = new Request(place.listenPort(), place.domains(), place.paths(), place.permitted(), rights);
@@ -334,10 +339,10 @@ final class OfferValidator {
     }
 
     /**
-     * Returns whether an application has protection beyond the default filters that all applications get. Settings that
-     * cannot be read count as protection.
+     * Returns whether an application has a protective filter, such as a password or an allow list, beyond the defaults
+     * that all applications get. Unreadable settings count as protection, because they may contain such a filter.
      *
-     * @param own the application's own settings, or null if it has none
+     * @param own the application's own settings as JSON, or null if it has none
      */
     boolean isProtected(String name, @Nullable String own) {
         List<FilterSpec> common = policy.defaults().settings().filters();
@@ -378,7 +383,10 @@ final class OfferValidator {
         return routes;
     }
 
-    /** Builds an offer. It has no endpoints if the connection terms or the settings could not be read, or if a path is a pattern. */
+    /**
+     * Builds the offer for an application. If its settings or CA certificates are unreadable, or a path is a pattern
+     * instead of a prefix, the offer gets no endpoints and only reserves its routes.
+     */
     private Offer offer(
             String source,
             Application application,

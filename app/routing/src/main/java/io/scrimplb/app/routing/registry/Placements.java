@@ -41,7 +41,11 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                 now);
     }
 
-    /** @param isOpen whether the listener of a port is bound */
+    /**
+     * Answers a member's inquiry about where an application is served, or whether it could be added.
+     *
+     * @param isOpen tests whether the listener of a port is bound
+     */
     Placement of(MemberSource member, MemberFacts facts, Inquiry inquiry, Predicate<ListenPort> isOpen) {
         long number = inquiry.number();
         Application wanted = inquiry.application();
@@ -120,7 +124,11 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                 notes);
     }
 
-    /** @param removals the result of {@link Registry#removals} */
+    /**
+     * Tells a member what would happen if it removed an application.
+     *
+     * @param removals the records that would unblock the application's routes, from {@link Registry#removals}
+     */
     Placement ofRemoval(MemberSource member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
         if (!inquiry.application().isClosed()) {
             return placement(inquiry.number(), tried(member, facts, inquiry, removals), false);
@@ -155,8 +163,9 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             String name = inquiry.application().name();
             Announcement last = Objects.requireNonNullElse(member.announcement(), Announcement.NONE);
             List<Application> offered = new ArrayList<>(last.applications());
-            // Remove the member's current definitions with this name. If the inquiry is about an unreadable definition
-            // (isClosed), remove only the unreadable ones.
+            // Simulate the member's next announcement, starting by removing the application's current definitions. If
+            // the inquiry carries only a placeholder (isClosed), remove only placeholders and keep the working
+            // definitions.
             offered.removeIf(one -> one.name().equals(name)
                     && (one.isClosed() || !inquiry.application().isClosed()));
             if (inquiry.question() == Inquiry.Question.ADDING) {
@@ -175,8 +184,9 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns whether a lease could overlap with another application, so that its effects must be simulated. Other
-     * leases skip the costly simulation, because many servers may announce themselves at once.
+     * Returns whether adding {@code lease} must be simulated to find its effects on other applications. Simulation is
+     * costly, and many servers may register at once. It is therefore done only for the operator's leases, and only if
+     * their routes could overlap with another application's.
      */
     static boolean needsPreview(LeasedEndpoint lease, OfferIntake intake, ApplicationTable applications) {
         String name = intake.name(lease.application(), lease.facts());
@@ -213,9 +223,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns a problem if another running application already has one of the offer's routes and would not give it up.
-     * Routes that are already assigned to the application {@code name} are not checked, even if other applications are
-     * waiting for them.
+     * Returns a problem if {@code offer} requests a route that it cannot get because another running application has
+     * it. Routes that the application {@code name} already serves never count as conflicts.
      */
     private Optional<Problem> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
@@ -262,7 +271,10 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         return Planner.plan(changed, removals, policy, before, now).effectsSince(before, Set.of(name));
     }
 
-    /** Returns whether a listener on an endpoint's port would receive the traffic sent to that endpoint. */
+    /**
+     * Returns whether the load balancer would forward requests to itself if it listened on the port of {@code
+     * endpoint}.
+     */
     private boolean wouldListenAt(InetSocketAddress endpoint) {
         return plan.spec().listeners().stream()
                 .limit(1)
@@ -271,7 +283,10 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                         .isBoundAt(new InetSocketAddress(any.address().getAddress(), endpoint.getPort()), endpoint));
     }
 
-    /** Returns the rejection messages that concern a member or the given application of that member. */
+    /**
+     * Returns the messages that explain what was rejected in the announcement of the member {@code known}. Messages
+     * about applications other than {@code application} are left out.
+     */
     private List<String> refusals(MemberSource known, String application) {
         return plan.refusalsOf(known).stream()
                 .filter(problem -> !problem.subject().kind().equals(Subject.APPLICATION)

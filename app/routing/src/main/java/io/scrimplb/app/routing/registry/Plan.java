@@ -146,8 +146,8 @@ public final class Plan {
     }
 
     /**
-     * Returns when the plan must be recomputed even if no offer changes. This happens when certificate quota becomes
-     * available, a maintenance period ends, or a closed path must be reported.
+     * Returns when the plan must be recomputed even if its inputs do not change. This happens when certificate quota
+     * becomes available, a maintenance period ends, or a warning about blocked routes is due.
      */
     Optional<Uptime> deadline() {
         return deadline;
@@ -212,7 +212,8 @@ public final class Plan {
         });
         Map<String, Claims> rights = assignment.rightsByHost();
         rights.keySet().retainAll(decrypted);
-        // If a host's owner is unknown, treat the owner as entitled to this one host and no others.
+        // Every certificate host needs the rights of its owner. If the owner is unknown, assume the narrowest rights,
+        // which cover only that host.
         decrypted.forEach(host -> rights.computeIfAbsent(host, only -> new Claims(List.of(only), List.of())));
         return Collections.unmodifiableMap(rights);
     }

@@ -5,7 +5,8 @@ import io.scrimplb.app.core.certificates.TlsMaterial;
 /**
  * All inputs of a plan other than the sources and the time.
  *
- * @param limitedWait whether routes are still withheld from members with join tokens; see {@link Registry#LIMITED_WAIT}
+ * @param limitedWait true during the short period after startup in which tenants get no routes; see {@link
+ *     Registry#LIMITED_WAIT}
  */
 record PlanPolicy(
         RegistryPolicy operator,

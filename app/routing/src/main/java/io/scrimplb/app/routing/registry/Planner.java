@@ -61,12 +61,18 @@ public final class Planner {
         this.now = previous.time();
     }
 
-    /** Returns the plan that follows {@code previous}. Roll-outs do not advance: every version keeps its role. */
+    /**
+     * Computes the plan that would follow {@code previous} with the given inputs. Rollouts do not advance, so no
+     * version is promoted or rolled back.
+     */
     static Plan plan(Sources sources, PlanPolicy policy, Plan previous, Moment now) {
         return plan(sources, List.of(), policy, previous, now);
     }
 
-    /** Computes the next plan after {@code previous}, and merges the given closed paths into it. */
+    /**
+     * Computes the plan that would follow {@code previous}, after also applying the records in {@code merged}, which
+     * block or unblock routes.
+     */
     static Plan plan(Sources sources, List<ClosedPath> merged, PlanPolicy policy, Plan previous, Moment now) {
         Planner planner = new Planner(previous, endpoint -> {});
         planner.advance(sources, policy, now);
@@ -208,17 +214,18 @@ public final class Planner {
     }
 
     /**
-     * Removes everything that the revoked sources announced. Their routes are forgotten at once, but their closed paths
-     * stay closed.
+     * Removes everything that was announced by sources whose credentials have been revoked. Their routes are released
+     * at once. Routes that had protective filters stay blocked, so that their requests cannot reach another
+     * application.
      */
     private void revoke(Sources before, Set<String> revoked) {
         List<String> names = new ArrayList<>(applications.namesOf(application -> !application.isOnlyRemembered()));
         for (String handle : revoked) {
             Source source = before.get(handle);
             applications.remove(handle, source instanceof Source.Lease);
-            // Also collect the application names from the revoked machine's last announcement, because 'names' lacks
-            // them if the machine was already unreachable. Do this only for trusted machines: a tenant could have
-            // announced someone else's application.
+            // If the revoked machine was already unreachable, its applications are not in 'names' yet, so take them
+            // from its last announcement. Do this only for the operator's machines. A tenant could have listed someone
+            // else's application, which would then be forgotten.
             if (source instanceof MemberSource member && member.isTrusted() && member.announcement() != null) {
                 member.announcement().applications().forEach(application -> names.add(application.name()));
             }
@@ -248,7 +255,10 @@ public final class Planner {
                 .forEach(intake()::replace);
     }
 
-    /** Gives freed quota to the sources that are waiting for it, and returns whether there were any. */
+    /**
+     * If quota has been freed, retries the announcements that did not fit earlier. Returns whether there were any to
+     * retry.
+     */
     private boolean useFreedRoom() {
         Set<String> waiting = Set.copyOf(applications.quota().waitingForRoom());
         if (!waiting.isEmpty()) {
@@ -257,7 +267,10 @@ public final class Planner {
         return !waiting.isEmpty();
     }
 
-    /** Merges closed paths as in {@link ClosedPaths#merge}, and returns whether any entry has changed. */
+    /**
+     * Applies records that block or unblock routes, as in {@link ClosedPaths#merge}. Returns whether any stored record
+     * has changed.
+     */
     boolean merge(List<ClosedPath> entries) {
         List<ClosedPath> taken = applications.closed().merge(entries, now.wall());
         for (ClosedPath entry : taken) {
@@ -315,8 +328,9 @@ public final class Planner {
     }
 
     /**
-     * Returns whether a backend that has left can be forgotten early. It can if other backends serve its applications,
-     * or if all its TCP endpoints are unreachable. In both cases, a waiting period applies.
+     * Returns whether a backend that has left the cluster can be forgotten early. There are two main cases: no
+     * application needs it and it has been gone for {@code rememberFor}, or all its TCP endpoints have been unreachable
+     * for that long.
      *
      * <p>UDP endpoints cannot be probed. A UDP-only backend is assumed to be unreachable if it used a tunnel, and
      * reachable otherwise.
@@ -352,8 +366,9 @@ public final class Planner {
      * @param rollouts assigns a role to each announced version; null to keep the roles from the previous plan
      */
     Plan finish(@Nullable Rollouts rollouts) {
-        // Plan the versions twice. The first pass determines which version's filters apply, and therefore which offers
-        // are excluded for having different filters. Excluding those offers can in turn change the version plan.
+        // Rollouts and filters depend on each other, so plan the rollouts twice. The first pass decides which version
+        // supplies an application's filters. Then followRivals excludes endpoints with different filters, and the
+        // second pass takes those exclusions into account.
         if (rollouts != null) {
             applications.planVersions(rollouts, true, sources.isSettled(), now.wall());
         }

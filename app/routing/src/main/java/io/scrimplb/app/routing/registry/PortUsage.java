@@ -38,12 +38,12 @@ final class PortUsage {
 
     private ClaimPolicy policy;
     private Route.Kind use = Route.Kind.HTTP;
-    /** The claimant that determined the port's use, or null if the port is unused. */
+    /** The application whose request decided which protocol the port speaks, or null if the port is unused. */
     private @Nullable Claimant holder;
 
     /**
-     * The reason why this port is reserved, or empty if it is not. No application may take a reserved port entirely for
-     * itself.
+     * Why the load balancer needs this port itself (for DNS or HTTP/3), or empty if it does not. A reserved port is not
+     * available to raw TCP or UDP applications.
      */
     private Optional<Obstacle> reserved = Optional.empty();
 
@@ -107,8 +107,8 @@ final class PortUsage {
     }
 
     /**
-     * Decides how the port is used after its claims have changed. Does nothing if all claims come from members with
-     * join tokens.
+     * Chooses the port's protocol from the requests of the operator's applications. Call this after the requests have
+     * changed. If only tenants request the port, the choice is left to {@code settleAmongLimited}.
      */
     void settle() {
         Map<Route.Kind, Claimant> firsts = new EnumMap<>(Route.Kind.class);
@@ -123,9 +123,9 @@ final class PortUsage {
     }
 
     /**
-     * Decides the use of the port if only members with join tokens claim it.
+     * Chooses the protocol of a port that only tenants request. Does nothing if the operator requests it too.
      *
-     * @param admitted the first claimant of each kind whose claim is not refused
+     * @param admitted for each kind of route, the highest-priority application whose request was not rejected
      */
     void settleAmongLimited(Map<Route.Kind, Claimant> admitted) {
         boolean limited = byKind.values().stream()
@@ -151,8 +151,9 @@ final class PortUsage {
     }
 
     /**
-     * Compares two claimants. The higher rank wins, then the claimant that matches the port's current use, then the
-     * earlier claimant.
+     * Returns whether {@code one}, which wants to use the port as {@code kind}, wins against {@code other}. The higher
+     * rank wins. In a tie, the application that needs the port's current protocol wins, and failing that, the one that
+     * asked first.
      */
     private boolean hasPriority(Claimant one, Route.Kind kind, Claimant other, Route.Kind otherKind) {
         int order = one.rank().compareTo(other.rank());
@@ -162,7 +163,11 @@ final class PortUsage {
         return isInUseAs(kind) || one.compareTo(other) < 0;
     }
 
-    /** @param reason the result of {@link ReservedPorts#reason} */
+    /**
+     * Sets whether the load balancer needs this port for itself.
+     *
+     * @param reason the result of {@link ReservedPorts#reason}; empty if the port is not reserved
+     */
     void reserve(Optional<Obstacle> reason) {
         reserved = reason;
     }
@@ -218,8 +223,11 @@ final class PortUsage {
     }
 
     /**
-     * Changes the protocol of the port, or of some of its hosts, where a file is next in line and only containers of the same
-     * source need the current protocol. Returns whether anything has changed.
+     * Lets an application defined in a file win a protocol conflict against containers on the same backend. For
+     * example, if a container uses this port for raw TCP and a file requests it for HTTP, the port switches to HTTP.
+     * Each of the {@code hosts} can likewise switch between TLS termination and passthrough.
+     *
+     * @return whether anything has changed
      */
     boolean preferFiles(FilePriority priority, Set<String> hosts, Function<String, List<RouteClaim>> claimsAt) {
         boolean changed = isInUse() && !policy.isHttpOnly(port) && changeUse(priority);
@@ -291,7 +299,10 @@ final class PortUsage {
         return use == Route.Kind.HTTP && policy.tls().terminates(number);
     }
 
-    /** Returns whether this port forwards a host's traffic as the given kind of route. */
+    /**
+     * Returns whether a route of the given {@code kind} can be served for {@code host} on this port. For example, an
+     * HTTP route cannot be served if the host's TLS connections are passed through.
+     */
     boolean forwards(Route.Kind kind, String host) {
         return !isWithheld(kind)
                 && kind

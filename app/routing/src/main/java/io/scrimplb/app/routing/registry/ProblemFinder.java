@@ -140,8 +140,8 @@ final class ProblemFinder {
     }
 
     /**
-     * Counts a finding toward its tenant's limit and returns whether to show it to operators. The tenant's members are
-     * notified either way.
+     * Returns whether to show a problem to operators. Only a limited number are shown per tenant, and each call counts
+     * toward that limit. The limit does not affect what the tenant's own backends are told.
      */
     private boolean isShown(Finding finding) {
         Subject subject = finding.problem().subject();
@@ -158,8 +158,9 @@ final class ProblemFinder {
     }
 
     /**
-     * @return false if the line is a duplicate or the member has reached its problem limit; static backends have no
-     *     limit
+     * Adds a problem to those that will be sent to {@code source}.
+     *
+     * @return false if the problem is a duplicate or the source has reached its limit; static backends have no limit
      */
     private boolean tell(String source, Problem problem) {
         Set<Problem> ofSource = bySource.computeIfAbsent(source, member -> new LinkedHashSet<>());
@@ -167,13 +168,13 @@ final class ProblemFinder {
     }
 
     /**
-     * Reports risky ports that have no {@code allow} filter. Backends of a child load balancer are skipped, because the
-     * child reports them itself.
+     * Warns about risky ports that are open to everyone because they have no {@code allow} filter.
      *
      * <p>A UDP port is risky if it can be abused for amplification attacks.
      *
-     * <p>A raw TCP port is risky if remote clients look like local users to the application. This affects backends
-     * configured for a tunnel, including those on this machine, which bypass the tunnel.
+     * <p>A raw TCP port is risky if its backend is configured for a tunnel. Remote clients then appear to come from
+     * localhost, which the application may trust. The same holds if that backend runs on this machine and bypasses the
+     * tunnel. TCP ports behind a child load balancer are skipped, because the child reports them itself.
      */
     static List<Finding> openPorts(ProxySpec spec, Map<String, RegisteredApplication> applications, Sources sources) {
         List<Finding> findings = new ArrayList<>();
@@ -239,8 +240,9 @@ final class ProblemFinder {
     }
 
     /**
-     * Explains why an offer is kept out of a protected application. The problem also names the command that admits the
-     * offer.
+     * Builds the problem for an offer that gets no requests because its filters differ from those that protect the
+     * application. The problem names the command that would let it serve: {@code scrimp promote} or {@code scrimp
+     * remove}.
      */
     private static Problem keptOut(RegisteredApplication application, Offer offer) {
         RegistryProblem reason = application
@@ -262,8 +264,9 @@ final class ProblemFinder {
     }
 
     /**
-     * Reports an application if none of its versions may serve. Each version has either been rolled back or is on
-     * standby. A version stays on standby if the active version is reachable only from other load balancers.
+     * Reports an application whose clients get 503 because the rollout lets none of its available versions serve. For
+     * example, they may all have been rolled back, or be waiting behind an active version that only other load
+     * balancers can reach.
      */
     private static Optional<Finding> unserved(RegisteredApplication application) {
         RolloutPlan plan = application.plan();
@@ -366,11 +369,11 @@ final class ProblemFinder {
     }
 
     /**
-     * Returns whether the operator has configured a tenant's application under its qualified name, such as {@code
-     * blog@example.com}.
+     * Returns whether the operator has configured a tenant's application under its {@code qualified} name, such as
+     * {@code blog@example.com}.
      *
-     * <p>If the plain name ({@code blog}) has filters, the qualified name must have filters too. An entry that only
-     * records a drain or maintenance does not provide the protection that the operator intended.
+     * <p>If the operator has set filters under the {@code plain} name ({@code blog}), only a configuration with filters
+     * counts. Otherwise, merely draining an endpoint would silence the warning that the application is unprotected.
      */
     private static boolean hasOwnSettings(SharedConfig shared, String qualified, String plain) {
         return shared.application(plain).settings().hasFilters()

@@ -45,7 +45,10 @@ final class ReachabilityChecks {
     /** The earliest time for the next batch of checks. Enforces a pause after a batch of the maximum size. */
     private Uptime resumeAt = Uptime.START;
 
-    /** Adds an endpoint that is checked at least once. */
+    /**
+     * Schedules one check of {@code endpoint}, unless it is already tracked. The check runs even if no application
+     * needs the endpoint.
+     */
     void add(InetSocketAddress endpoint) {
         checks.putIfAbsent(endpoint, new Check());
     }

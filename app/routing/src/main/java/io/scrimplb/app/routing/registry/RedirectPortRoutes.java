@@ -157,8 +157,8 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns whether {@code plain-http} was set by a tenant. If the operator sets it for a tenant's application, no
-     * permission is needed.
+     * Returns whether an application's {@code plain-http} setting comes from a tenant, and therefore needs a permission
+     * check. The setting needs no check if the operator made it, even for a tenant's application.
      */
     private boolean isWishOfTenant(String name) {
         return rights(name).anyMatch(rights -> !rights.unlimited())
@@ -179,8 +179,11 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns the owners of the applications on each host. If requests for some paths of a host can fall through to a
-     * wildcard host, that host's owners are also listed under the wildcard.
+     * Returns who has applications on each host: tenants, the operator or both. A tenant may not turn on plain HTTP for
+     * a host that it shares.
+     *
+     * <p>A wildcard counts as shared with the hosts whose requests can fall through to it. For example, if {@code
+     * shop.example.com} has no route for {@code /}, its owners are also listed under {@code *.example.com}.
      */
     private Map<String, Set<String>> owners() {
         Set<String> complete = new HashSet<>(passedOn());

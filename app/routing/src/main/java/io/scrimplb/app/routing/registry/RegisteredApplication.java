@@ -54,20 +54,24 @@ final class RegisteredApplication implements Cloneable {
     private Map<String, Offer> offers = Map.of();
 
     private RetainedOffers retained = RetainedOffers.NONE;
-    /** The routes that the application currently claims, including remembered routes. */
+    /**
+     * The routes that the application has requested in the claim table. This includes routes that stay reserved for a
+     * while after their endpoints have gone.
+     */
     private Set<RouteClaim.Request> requests = Set.of();
     /** Sources that are excluded because their join tokens lack the necessary rights. */
     private Set<String> excluded = Set.of();
 
     /**
-     * Identifies the competing definitions that must not take over this application when its protected endpoints stop.
+     * The definitions that are barred from serving this application, for example because they lack its password filter.
+     * They stay barred when the current endpoints stop, so that an outage cannot remove the protection.
      */
     private Rivals rivals = Rivals.NONE;
 
     /**
-     * Offers that are admitted although their definition used to be excluded. This happens when a source that was
-     * serving the application switches to that definition, which counts as a deliberate change by the owner. The offers
-     * stay in this list until {@link ClosedPaths} has recorded the change and calls {@link #withRivals}.
+     * Offers whose definition was barred from serving until a backend that already served the application switched to
+     * it. Such a switch shows that the owner wants the change, so the bar is lifted. This list holds the offers until
+     * {@link ClosedPaths} has lifted the bar too, and {@link #withRivals} then clears it.
      */
     private List<Offer> adopted = List.of();
 
@@ -85,8 +89,8 @@ final class RegisteredApplication implements Cloneable {
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
     /**
-     * Routes are remembered for a while after they lose their last endpoint. This is the time of that loss, or null if
-     * no routes are remembered.
+     * When the application's routes lost their last endpoint. They stay reserved for a while from this time. Null if no
+     * routes are reserved in this way.
      */
     private @Nullable Uptime rememberedSince;
 
@@ -149,10 +153,10 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Removes a source's offer, if there is one. A deliberate removal of the last offer also releases the application's
-     * routes immediately. An offer kept for an absent source prevents that release.
+     * Returns the application without the offer of {@code source}.
      *
-     * @param onPurpose whether the removal is deliberate
+     * @param onPurpose whether the removal is deliberate. If it is, and no other offer remains (not even from an absent
+     *     backend), the routes are released at once instead of staying reserved for a while
      */
     RegisteredApplication withoutOffer(String source, boolean onPurpose, Context context) {
         Offer gone = offers.get(source);
@@ -171,7 +175,10 @@ final class RegisteredApplication implements Cloneable {
         return next;
     }
 
-    /** Retains the offers of backends that have gone away. */
+    /**
+     * Returns a copy in which the backends in {@code sources} have left the cluster. Their endpoints are kept as a
+     * fallback, because the application itself is probably still running there.
+     */
     RegisteredApplication withAway(Set<String> sources, Context context) {
         RegisteredApplication next = copy();
         next.offers = new LinkedHashMap<>(offers);
@@ -184,7 +191,7 @@ final class RegisteredApplication implements Cloneable {
         return next.settle(context);
     }
 
-    /** Removes the retained offer of a source, if there is one. */
+    /** Drops the offer that was kept when the backend {@code source} left the cluster, if there is one. */
     RegisteredApplication withoutRetained(String source, Context context) {
         return retained.contains(source)
                 ? withRetained(retained.without(offer -> offer.source().equals(source)), context)
@@ -209,8 +216,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Releases the routes that are still reserved although their endpoints are gone. Also drops the offers of absent
-     * backends, provided that none of them still receives requests.
+     * Releases the routes that stayed reserved after their endpoints had gone. The offers kept from absent backends are
+     * dropped too, unless one of those backends still receives requests.
      */
     RegisteredApplication withoutRemembered(Context context) {
         RegisteredApplication next = copy();
@@ -218,7 +225,10 @@ final class RegisteredApplication implements Cloneable {
         return next.withRetained(retained.inUse().isEmpty() ? RetainedOffers.NONE : retained, context);
     }
 
-    /** Drops the routes and offers that were kept for absent tenants. A tenant is a member with a join token. */
+    /**
+     * Returns a copy without the routes and offers that were kept after tenants' backends had left. Those kept for the
+     * operator's backends remain.
+     */
     RegisteredApplication withoutRememberedTenants(Context context) {
         RegisteredApplication next = withoutRetainedTenants();
         next.withdraw(request -> request.rank() == Claimant.Rank.LIMITED_REMEMBERED, context);
@@ -261,19 +271,25 @@ final class RegisteredApplication implements Cloneable {
                         .sum();
     }
 
-    /** Returns whether the application has remembered routes but no source that serves it. */
+    /**
+     * Returns whether no source serves the application any more, so that it exists only to keep its routes reserved for
+     * a while.
+     */
     boolean isOnlyRemembered() {
         return rememberedSince != null && offers.isEmpty() && retained.inUse().isEmpty();
     }
 
-    /** Returns the remembered route requests of members with join tokens. */
+    /** Returns the routes that stay reserved for tenants although their endpoints have gone. */
     List<RouteClaim.Request> limitedRemembered() {
         return requests.stream()
                 .filter(request -> request.rank() == Claimant.Rank.LIMITED_REMEMBERED)
                 .toList();
     }
 
-    /** Returns whether any current or remembered claim comes from the operator or a member with the cluster secret. */
+    /**
+     * Returns whether the application belongs to the operator, meaning that at least one of its routes was not
+     * requested by a tenant. Routes that stay reserved after their backend has left count too.
+     */
     boolean isTrusted() {
         return requests.stream().anyMatch(request -> !request.rank().limited());
     }
@@ -311,16 +327,18 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns when the remembered routes expire, or empty if there are none. Routes are remembered after they lose
-     * their last endpoint.
+     * Returns when the application will release the routes that have lost their last endpoint, or empty if it has no
+     * such routes.
      *
-     * @param time how long routes are remembered
+     * @param time how long such routes stay reserved
      */
     Optional<Uptime> rememberedUntil(Duration time) {
         return rememberedSince == null ? Optional.empty() : Optional.of(rememberedSince.plus(time));
     }
 
-    /** Returns whether the application has neither offers nor remembered routes. */
+    /**
+     * Returns whether the application can be forgotten, because no source offers it and no routes are reserved for it.
+     */
     boolean isGone() {
         return offers.isEmpty() && requests.isEmpty();
     }
@@ -353,17 +371,18 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the record of the newer container that keeps this offer from serving, if any. An offer can be excluded
-     * because its container is older than the one whose filters last protected the application.
+     * Checks whether {@code offer} comes from an outdated container, meaning that a newer container has protected the
+     * application with different filters. Returns the record of that newer container, or empty if the offer is not
+     * outdated.
      */
     Optional<ContainerProtection> newerProtection(Offer offer) {
         return rivals.newerThan(offer);
     }
 
     /**
-     * Returns whether the application is down until the operator runs {@code scrimp remove}. This happens when the
-     * accepted offers can no longer serve, and their owner's replacement is excluded for having different filters. The
-     * command discards the old filters, so that the replacement can serve.
+     * Returns whether the application is down until someone runs {@code scrimp remove}. This happens when the endpoints
+     * with its protective filters are gone, and the owner's remaining endpoints are barred for having different
+     * filters. The command discards the old filters, so that those endpoints can serve.
      */
     boolean waitsForRemoval() {
         return availableOffers().stream().noneMatch(Offer::answers)
@@ -371,8 +390,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns {@code known} without the exclusions that no longer apply, either because the offers have changed or
-     * because an operator has selected the excluded version.
+     * Returns {@code known}, the record of definitions barred from serving, without those that need no longer be
+     * barred. A bar ends when the owner changes or deliberately adopts the definition, or when an operator selects its
+     * version.
      */
     Rivals withoutSettled(Rivals known) {
         if (known.isEmpty()) {
@@ -384,10 +404,11 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a copy of {@code known} that records which containers have the same filters as {@code decisive}. Nothing
-     * is recorded while a rollout holds back the version of {@code decisive}.
+     * Returns {@code known} updated with the age and filters of the containers that have the application's active
+     * filters. Older containers with different filters can then be recognized as outdated. Nothing is recorded if the
+     * active filters come from a canary or from a version that is waiting for its rollout.
      *
-     * @param decisive the offer that determines the application's settings
+     * @param decisive the offer that supplies the active filters
      */
     Rivals withContainersInForce(Rivals known, Offer decisive) {
         List<Offer.Container> containers = entries(allOffers()).stream()
@@ -401,14 +422,16 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns {@code known} plus the endpoints that must not take over if {@code decisive} disappears. An endpoint is
-     * added if its filters differ from those of {@code decisive} and its version is the same or earlier.
+     * Returns {@code known} plus the endpoints that must not take over if {@code decisive} disappears, because they
+     * would replace its filters with outdated ones. Whether an endpoint with different filters is added depends on its
+     * version:
      *
-     * <p>A later version counts as a deliberate change. It is added only if a rollout has already replaced it.
-     *
-     * <p>There is one exception for endpoints with the same version. If an absent backend {@linkplain FilterHolders
-     * provided the filters} before, its endpoint is not added. In that case, {@code decisive} is only serving until the
-     * backend returns.
+     * <ul>
+     * <li>An earlier version is added.
+     * <li>A later version counts as a deliberate change, and is added only if a rollout has already replaced it.
+     * <li>The same version is added, unless it runs on an absent backend that {@linkplain FilterHolders supplied the
+     * filters} before. In that case, {@code decisive} is only standing in until that backend returns.
+     * </ul>
      *
      * @param decisive the offer whose filters protect the application
      */
@@ -417,8 +440,8 @@ final class RegisteredApplication implements Cloneable {
         for (Offer entry : entries(allOffers().stream().filter(this::isInUse).toList())) {
             ApplicationVersion version = entry.terms().version();
             int age = decisive.terms().version().compareTo(version);
-            // Do not treat either version as outdated while the rollout holds back both, as it does after a restart. It
-            // is not yet known which of them will supply the application's filters.
+            // The rollout may not have chosen either version yet, for example just after a restart. Either one could
+            // still end up supplying the application's filters, so neither counts as outdated.
             boolean undecided = isHeldBack(decisive) && isHeldBack(entry);
             boolean outdated = age == 0
                     ? offers.containsKey(entry.source()) || holders.isStranger(entry)
@@ -434,8 +457,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether conflicting definitions of this application are possible. That is the case if it runs in a
-     * container or has several endpoints or sources, including absent backends.
+     * Returns whether the application's endpoints could disagree about its filters. That takes several definitions,
+     * counting those of absent backends. A single container is also enough, because an older container may turn up
+     * later.
      */
     boolean mayHaveRivals() {
         List<Offer> entries = entries(allOffers());
@@ -489,9 +513,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns one offer per usable endpoint, first from present members and then from absent backends. Offers that
-     * {@code rivals} already excludes are omitted. This method does not compare filters itself, so a returned offer may
-     * have different filters than the application.
+     * Returns the candidates for receiving requests, split by endpoint, with current members ahead of backends that
+     * have left. Endpoints that are already barred from serving are omitted. The others may still have the wrong
+     * filters, which {@code servingOffers} checks.
      */
     private List<Offer> availableOffers() {
         List<Offer> serving = new ArrayList<>();
@@ -504,8 +528,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the offer whose settings apply to the whole application. It is chosen from {@link #candidates}, and its
-     * filters must match those currently in effect. An offer of the current version is preferred.
+     * Returns the offer that supplies the settings for the whole application. Backends may announce different settings,
+     * but only one set can apply. The offer is one of the {@link #candidates} that have the active filters, preferably
+     * one that runs the current version.
      */
     Optional<Offer> decisiveOffer() {
         return decisiveAmong(candidates());
@@ -546,7 +571,10 @@ final class RegisteredApplication implements Cloneable {
                 .allMatch(entry -> plan.holdsBack(entry.terms().version()));
     }
 
-    /** Returns whether a source is away or has no running endpoint, but has not withdrawn the application. */
+    /**
+     * Returns whether {@code source} cannot serve the application now but may do so again. Either it still announces
+     * the application without a running endpoint, or it has left the cluster and its unused offer is being kept.
+     */
     private boolean mayReturn(String source) {
         Offer offer = offers.get(source);
         return offer != null
@@ -567,8 +595,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the most trusted of the available offers that have settings: the static backends if there are any,
-     * otherwise the offers with unlimited rights, and otherwise all of them.
+     * Returns the available offers from the most trusted kind of source that the application has. Static backends rank
+     * first, then the operator's machines, then tenants. Offers with unreadable settings are ignored.
      */
     List<Offer> mostTrusted() {
         List<Offer> serving = availableOffers();
@@ -582,10 +610,11 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the application with an updated rollout plan. A version uses its own rollout settings only if it comes
-     * from one of the application's most trusted sources. Other versions use the settings of those sources.
+     * Returns the application with a new decision on which versions get requests. Rollout settings are taken only from
+     * its most trusted sources. For example, if the operator and a tenant both run the application, the tenant's
+     * version is rolled out with the operator's settings.
      *
-     * @param settled see {@link Rollouts#plan}
+     * @param settled whether all members have announced their applications; see {@link Rollouts#plan}
      */
     RegisteredApplication withVersionsPlanned(Rollouts rollouts, boolean settled, Instant now, Context context) {
         RegisteredApplication next = copy();
@@ -609,8 +638,9 @@ final class RegisteredApplication implements Cloneable {
         }
         List<OfferedVersion> versions = plannedVersions == null ? offeredVersions() : plannedVersions;
         plan = rollouts.plan(name, versions, settled, now);
-        // Recompute the routes and endpoints, because they depend on the rollout plan. This may bring an absent backend
-        // back into use and thus change the available versions. If so, plan the rollout a second time.
+        // A new rollout plan can change which routes and endpoints are used, so recompute them. That may put the
+        // endpoints of an absent backend back into use, with a version that the plan did not consider. If the versions
+        // have changed, plan once more.
         if (!plan.equals(before) || !retained.isEmpty() || planIsOutdated) {
             planIsOutdated = false;
             settle(context);
@@ -632,7 +662,8 @@ final class RegisteredApplication implements Cloneable {
                 .max(Comparator.comparing(offer -> offer.terms().version()))
                 .map(RegisteredApplication::rollout)
                 .orElse(RolloutSettings.DEFAULT);
-        // Include versions that are kept out because of their filters, so that the operator can promote them.
+        // Also tell the rollout about versions that are barred from serving because their filters differ. Otherwise the
+        // operator could not promote them.
         Stream<Offer> keptOut = offers.values().stream()
                 .filter(offer -> speaksTheProtocol(offer) && !isExcluded(offer))
                 .flatMap(offer ->
@@ -708,7 +739,8 @@ final class RegisteredApplication implements Cloneable {
             }
         }
         for (Offer offer : away) {
-            // The absent backend is still serving, so its routes remain actively claimed.
+            // This backend has left the cluster, but its endpoints still get requests. Request its routes at normal
+            // priority, not at the lower priority of routes without endpoints.
             next.removeIf(request ->
                     request.rights().equals(offer.rights()) && request.routes().equals(offer.routes()));
             next.add(offer.request());
@@ -726,11 +758,12 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the offers whose routes should be requested. The routes of a version that is waiting for its rollout are
-     * omitted, because their traffic would go to another version or be taken from other applications.
+     * Returns the offers in {@code among} whose routes the application should request. A version that is waiting for
+     * its rollout adds no routes yet. If it did, it could take requests from other applications, only for another
+     * version to answer them.
      *
-     * <p>While the rollout plan is outdated, routes that are already requested are kept. Dropping a route even briefly
-     * could hand it to another application that is waiting for it.
+     * <p>If the rollout plan has not caught up with a changed offer, routes that are already requested are kept.
+     * Dropping a route even briefly could hand it to another application.
      */
     private List<Offer> serving(List<Offer> among) {
         return plan.split().groups().isEmpty()
@@ -744,8 +777,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns copies of the current route requests that {@code ranks} selects. Each copy has the lower rank that
-     * applies once an application has no endpoints left.
+     * Returns the application's route requests, demoted to the priority of routes that have lost their endpoints. Only
+     * requests whose current rank matches {@code ranks} are included.
      */
     private Set<RouteClaim.Request> remembered(Predicate<Claimant.Rank> ranks) {
         Set<RouteClaim.Request> remembered = new LinkedHashSet<>();

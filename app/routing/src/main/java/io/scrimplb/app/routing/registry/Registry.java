@@ -69,7 +69,7 @@ public final class Registry {
     private Uptime interfacesReadAt = Uptime.START;
     private Planner planner;
 
-    /** Null if the planner has seen changes since the last plan. */
+    /** The cached plan, or null if something has changed and the plan must be recomputed. */
     private @Nullable Plan plan;
 
     private Runnable closedPathsListener = () -> {};
@@ -79,7 +79,10 @@ public final class Registry {
     private boolean leasesRestored;
     private boolean viewed;
     private boolean backendsInFirstView;
-    /** When the startup delay for members with join tokens ends, or empty if no delay is active. */
+    /**
+     * Tenants get no routes for a short time after startup. This is when that wait ends, or empty if they are not
+     * waiting.
+     */
     private Optional<Uptime> limitedWaitEnd = Optional.empty();
 
     /** @param applicationHeapBytes the heap budget for announced applications */
@@ -216,10 +219,11 @@ public final class Registry {
     }
 
     /**
-     * Prepares to reopen an application's closed paths when a member removes the application. Pass the returned records
-     * to {@link #mergeClosedPaths} to apply the change.
+     * Computes the records that unblock an application's routes when {@code member} removes the application. Without
+     * them, routes that had protective filters would keep answering 503. Nothing changes until the records are passed
+     * to {@link #mergeClosedPaths}.
      *
-     * @param application see {@link Inquiry.Question#REOPENING}
+     * @param application the application, or a placeholder with its name; see {@link Inquiry.Question#REOPENING}
      * @return the records, or empty if the member has not sent an announcement yet
      */
     public Optional<List<ClosedPath>> removals(Member member, Application application) {
@@ -240,8 +244,8 @@ public final class Registry {
                         name -> byName && applications.waitsForRemoval(name),
                         clock.instant()));
         if (!byName) {
-            // The member is removing only its own endpoint. Do not unblock protected paths that belong to another
-            // owner, or to an application that an absent backend still offers.
+            // The member is removing only its own endpoint, not the whole application. Keep the routes blocked if they
+            // belong to another owner, or if a backend that has left the cluster may still return to serve them.
             removals.removeIf(entry -> !entry.rights().equals(rights)
                     || Optional.ofNullable(applications.applications().get(entry.name()))
                             .filter(shared -> !shared.retained().isEmpty())
@@ -251,24 +255,28 @@ public final class Registry {
     }
 
     /**
-     * Merges closed paths from an earlier run, from another load balancer, or from {@link #removals}. If an entry is
-     * already known, the newer copy wins.
+     * Applies records that block or unblock the routes of applications. They come from an earlier run, from another
+     * load balancer, or from {@link #removals}. Of two records for the same application and owner, the newer one wins.
      */
     public boolean mergeClosedPaths(List<ClosedPath> entries) {
         return record(currentPlanner().merge(entries));
     }
 
     /**
-     * Records the protected paths of saved backends without serving them. This is needed on the first start after
-     * upgrading from a version that did not store closed paths. Must be called after {@link #policy} and before the
-     * first announcement.
+     * Records which routes of the saved {@code backends} have protective filters and must be blocked while their
+     * application is gone. The backends themselves are not restored. This is needed on the first start after upgrading
+     * from a version that did not save such records. Must be called after {@link #policy} and before the first
+     * announcement.
      */
     public void closePathsOf(List<SavedBackend> backends) {
         backends.forEach(currentPlanner().intake()::closePathsOf);
         record(true);
     }
 
-    /** Returns all closed path entries, for saving to disk and for announcing to parent load balancers. */
+    /**
+     * Returns all records of which routes to block when their application is gone. They are saved to disk and announced
+     * to parent load balancers.
+     */
     public List<ClosedPath> closedPaths() {
         return applications().closed().all();
     }
@@ -329,7 +337,7 @@ public final class Registry {
 
     /**
      * Removes everything that was announced with a credential that is no longer valid, and rejects such announcements
-     * from now on. Only the {@link ClosedPaths} remain.
+     * from now on. Routes that had protective filters stay blocked; see {@link ClosedPaths}.
      *
      * @param check tests whether a credential is valid. Call this method again whenever its results change
      * @return the removed endpoints that no other source offers
@@ -359,7 +367,12 @@ public final class Registry {
         return staticApplications(fromFile, true);
     }
 
-    /** @param complete false if backends may be missing from the list unintentionally */
+    /**
+     * Replaces the static backends.
+     *
+     * @param complete whether {@code fromFile} is known to be the full list. If false, a missing backend is not treated
+     *     as deleted, and its routes stay reserved for a while
+     */
     public boolean staticApplications(List<StaticBackend> fromFile, boolean complete) {
         return update(sources().withStaticBackends(fromFile, complete));
     }
@@ -413,9 +426,9 @@ public final class Registry {
         return sources().away().stream()
                 .filter(known -> inUse.contains(known.handle()))
                 .flatMap(known -> known.saved(now).stream())
-                // Do not tell other load balancers about backends that can use a tunnel. They would connect directly,
-                // possibly across the Internet. Tunnel mode auto has only verified that the path from this load
-                // balancer is private.
+                // Leave out backends that are configured for a tunnel, even if we reach them directly. Our own network
+                // path to them is known to be private, but another load balancer's direct connection might cross the
+                // Internet.
                 .filter(saved -> saved.announcement().tunnel() == TunnelMode.OFF)
                 .map(Registry::forOtherHosts)
                 .toList();
@@ -445,7 +458,11 @@ public final class Registry {
         return addAway(backends, true);
     }
 
-    /** @param sinceLastSeen whether the retention counts from when a backend was last seen, rather than from now */
+    /**
+     * Adds backends that are not in the cluster now, so that their applications are served for a limited time.
+     *
+     * @param sinceLastSeen whether that time counts from when a backend was last seen, rather than from now
+     */
     private boolean addAway(List<SavedBackend> backends, boolean sinceLastSeen) {
         Moment now = now();
         Sources next = sources();
@@ -528,7 +545,7 @@ public final class Registry {
                 .collect(Collectors.toMap(known -> known.member().id(), Source::handle));
     }
 
-    /** Returns the machine names of the members, by handle. Away members are included. */
+    /** Returns the machine name of each member by handle, including backends that have recently left the cluster. */
     public Map<String, String> machineNames() {
         return sources().members().collect(Collectors.toMap(Source::handle, MemberSource::name));
     }
@@ -591,8 +608,8 @@ public final class Registry {
     }
 
     /**
-     * Returns whether the startup delay for members with join tokens is still active. Once it has ended, it never
-     * restarts.
+     * Returns whether tenants must still wait for their routes because this load balancer has just started. Once the
+     * wait has ended, it never restarts.
      */
     private boolean limitedMembersWait() {
         boolean allAnnounced = backendsInFirstView && settled();
@@ -641,7 +658,10 @@ public final class Registry {
         return planner;
     }
 
-    /** Records the outcome of an event, and returns {@code changed}. */
+    /**
+     * Finishes handling an event, and returns {@code changed}. Discards the cached plan if {@code changed} is true, and
+     * notifies the listener if the records of blocked routes may have changed.
+     */
     private boolean record(boolean changed) {
         if (changed) {
             plan = null;

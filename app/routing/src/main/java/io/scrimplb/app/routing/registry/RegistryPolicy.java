@@ -40,8 +40,8 @@ public record RegistryPolicy(
     }
 
     /**
-     * Returns the names of the applications that the other policy may validate differently. An empty {@code Optional}
-     * means that every application may be affected.
+     * Returns the names of the applications that must be validated again when switching between this policy and {@code
+     * other}. An empty {@code Optional} means all applications.
      */
     Optional<Set<String>> judgesOtherwise(RegistryPolicy other) {
         return claims.equals(other.claims.with(claims.defaults()))

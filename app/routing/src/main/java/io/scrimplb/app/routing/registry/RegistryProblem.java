@@ -183,8 +183,8 @@ public enum RegistryProblem implements ProblemCode {
             "No version may serve, so clients get 503: {state}.",
             "Start a version that may serve, or promote one.")),
 
-    // Problems with the filters that protect an application. A PROTECTED_UNTIL_* problem is caused by
-    // PROTECTION_DIFFERS, CONTAINER_IS_OLDER or CONTAINER_SEEMS_OLDER.
+    // Problems with the filters that protect an application. The two PROTECTED_UNTIL_* codes only say how to let an
+    // excluded endpoint serve. One of the next three codes is attached as the cause, and says why it was excluded.
     PROTECTED_UNTIL_PROMOTED(
             leftOut("", "To put the filters of this version in force, run 'scrimp promote {name} {version}'.")),
     PROTECTED_UNTIL_REMOVED(leftOut("", "If the protected backends are gone for good, run 'scrimp remove {name}'.")),
@@ -350,8 +350,8 @@ public enum RegistryProblem implements ProblemCode {
      * The reason why an application is denied a route. All routes that are denied for the same reason are reported as
      * one problem.
      *
-     * @param details the problem's arguments from the second onward. The first argument is the list of routes, and is
-     *     added later
+     * @param details the values for the placeholders in the problem's texts, except for the list of routes, which
+     *     {@code toProblem} adds
      */
     record Obstacle(RegistryProblem code, List<Object> details) {
         Problem toProblem(String application, String routes) {
@@ -405,8 +405,8 @@ public enum RegistryProblem implements ProblemCode {
     }
 
     /**
-     * Defines a problem about an application whose paths stay closed. The definition has no message, because the
-     * problem's cause supplies it.
+     * Defines a warning that an application's routes are blocked. It has a hint, which starts with {@code remedy}, but
+     * no message. The message comes from another problem that is attached as the cause.
      */
     private static Definition closed(String remedy) {
         String hint = remedy + " run 'scrimp remove {name}' to leave its requests to other applications.";

@@ -29,9 +29,9 @@ record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
     }
 
     /**
-     * Returns why a tenant may not serve HTTPS on a port, or empty if it may. With HTTP/3, an HTTPS listener also needs
-     * the UDP port with the same number. The tenant is refused if an application with stronger rights claims that UDP
-     * port.
+     * Returns why a tenant may not serve HTTPS on the port of {@code claim}, or empty if it may. With HTTP/3, an HTTPS
+     * listener also takes the UDP port with the same number. A tenant must not take that port from a UDP application
+     * with a better right to it, such as one of the operator's.
      */
     Optional<Obstacle> refusal(RouteClaim claim) {
         if (!tls().http3()

@@ -26,8 +26,8 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
     static final RetainedOffers NONE = new RetainedOffers(List.of(), List.of(), List.of(), Optional.empty());
 
     /**
-     * How long the endpoints of absent backends keep receiving requests after the first backend has rejoined. Without
-     * this overlap, the first backend would get the entire load.
+     * How long the endpoints of absent backends keep receiving requests after a replacement has appeared. When several
+     * backends reconnect after an outage, this keeps the first one from getting the entire load.
      */
     static final Duration OVERLAP = Duration.ofSeconds(3);
 
@@ -65,10 +65,11 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
     }
 
     /**
-     * Decides which retained offers are still valid, and whether they are still needed.
+     * Decides which offers of absent backends to keep, and which of them should still receive requests.
      *
-     * @param present the in-use offers from members that are currently in the cluster
-     * @param heldBack tests whether an offer's version or filters prevent it from taking over all requests
+     * @param present the application's accepted offers from members that are in the cluster
+     * @param heldBack tests whether a present offer cannot replace the absent backends, for example because it is only
+     *     a canary or has different filters
      */
     RetainedOffers settled(
             List<Offer> present, Predicate<Offer> heldBack, Set<InetSocketAddress> unreachable, Uptime now) {

@@ -17,17 +17,19 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The applications and offers that compete for the routes of a protected application. Immutable.
+ * The competitors for the routes of a protected application, which is one with filters such as a password or an allow
+ * list. Immutable.
  *
- * <p>When a protected application stops, its paths are blocked (see {@link ClosedPath}) until a new definition claims
- * them. A competitor that was already waiting must not take them over. This record lists those competitors, so that
- * they are not mistaken for new definitions, even after a restart.
+ * <p>When a protected application stops, its routes are blocked (see {@link ClosedPath}) until a new definition
+ * replaces it. A competitor that had been requesting those routes all along is not a deliberate replacement, and might
+ * serve them without the protection. This record remembers such competitors, even across restarts, so that they can be
+ * excluded.
  *
- * <p>Outdated containers need no entry in {@code waiting}. A container is excluded if it is older than its owner's
- * entry in {@code containers} and has different filters.
+ * <p>Outdated containers need not be listed one by one. A container is excluded if it is older than the one recorded
+ * for its owner in {@code containers} and has different filters.
  *
- * @param waiting other applications that have requested one of the routes, and excluded offers for the protected
- *     application itself
+ * @param waiting the excluded competitors: other applications that request one of the routes, and conflicting offers
+ *     under the application's own name
  * @param earlier names of other tenants' applications that had one of the routes first, and therefore keep it
  * @param containers the newest protected container of each owner, keyed by {@link Claims#tenant}
  */
@@ -37,16 +39,19 @@ public record Rivals(
         @JsonInclude(NON_DEFAULT) Map<String, ContainerProtection> containers) {
     public static final Rivals NONE = new Rivals(List.of(), List.of(), Map.of());
 
-    /** Maximum number of entries in each list. Further rivals are not recorded. */
+    /** Maximum length of {@code waiting} and of {@code earlier}. Further competitors are not recorded. */
     static final int MAX_LISTED = 20;
 
     /**
-     * Maximum number of excluded offers that are recorded per definition. Without this limit, many replicas of one
-     * definition could fill the list and leave no room for other competitors.
+     * Maximum number of endpoints with the same definition that are listed in {@code waiting}. Without this limit, the
+     * replicas of one service could fill the list and leave no room for other competitors.
      */
     private static final int MAX_MARKS_PER_DEFINITION = 4;
 
-    /** An application or offer that is waiting to take over a protected application's routes. */
+    /**
+     * A competitor that must not inherit an application's routes when that application stops. It is either another
+     * application, or a conflicting offer under the same name.
+     */
     public sealed interface Rival extends Comparable<Rival> {
         /** Returns the form in which the rival is saved and sent to other load balancers. */
         String text();
@@ -70,7 +75,7 @@ public record Rivals(
         }
     }
 
-    /** An application that has claimed one of the routes. */
+    /** A competing application, identified by its name. */
     private record Named(String application) implements Rival {
         @Override
         public String text() {
@@ -147,7 +152,13 @@ public record Rivals(
         return and(new Rivals(List.of(), List.of(), other.containers));
     }
 
-    /** Records that the filters of an owner's containers are in force. */
+    /**
+     * Returns a copy that remembers which containers now supply the application's filters. From then on, an older
+     * container of the same owner gets no requests if its filters differ.
+     *
+     * @param owner the rights of the tenant or operator that runs the containers
+     * @param present the filters of those containers, and the creation time of the newest one
+     */
     Rivals withInForce(Claims owner, ContainerProtection present) {
         Map<String, ContainerProtection> next = new HashMap<>(containers);
         next.merge(owner.tenant(), present, ContainerProtection::followedBy);
@@ -155,8 +166,9 @@ public record Rivals(
     }
 
     /**
-     * Returns the record of the container that last protected the application, if that container excludes the given
-     * endpoint. It can exclude only endpoints that run in older containers.
+     * Checks whether the endpoint {@code entry} runs in an outdated container, meaning that a newer container of the
+     * same owner has protected the application with different filters. Returns the record of that newer container, or
+     * empty if the endpoint is not outdated.
      */
     Optional<ContainerProtection> newerThan(Offer entry) {
         Offer.Container container = entry.terms().container();
@@ -186,21 +198,31 @@ public record Rivals(
         return isWaiting(rival) ? this : and(new Rivals(List.of(), List.of(rival), Map.of()));
     }
 
-    /** Records that an offer is excluded because its filters differ from the filters currently in force. */
+    /**
+     * Returns a copy that bars {@code rival} from serving the application, because its filters differ from the active
+     * ones.
+     *
+     * @param inForce the offer that supplies the active filters
+     * @param decidedAt the time of the latest rollout decision. An operator can lift the bar by selecting the rival's
+     *     version after that time
+     */
     Rivals withWaiting(Offer rival, Offer inForce, long decidedAt) {
         boolean hasRoom = marksOf(rival).count() < MAX_MARKS_PER_DEFINITION;
         return hasRoom ? with(new Mark(rival, inForce.endpointsHash(), decidedAt)) : this;
     }
 
-    /** Records that an offer is excluded because its owner differs from the application's owner. */
+    /**
+     * Returns a copy that bars {@code rival} from serving the application, because it comes from someone other than the
+     * application's owner.
+     */
     Rivals withForeign(Offer rival) {
         return keepsOut(rival) ? this : with(new Mark(rival, "", 0));
     }
 
     /**
-     * Returns whether an offer must be excluded from its application. That is the case if the offer is recorded as
-     * having a different owner, or if the definitions of all its endpoints are recorded as excluded. An offer cannot
-     * escape exclusion by changing its address, version or source.
+     * Returns whether {@code offer} is barred from serving the application. It is barred if it was recorded as coming
+     * from another owner, or if all its endpoints have filters that were found to be outdated or conflicting. Offers
+     * are recognized by their definition, so a new address, version or source does not lift the bar.
      */
     boolean keepsOut(Offer offer) {
         return !isEmpty()
@@ -215,8 +237,9 @@ public record Rivals(
     }
 
     /**
-     * Returns the {@link RolloutState#decidedAt} value that was recorded with an endpoint's latest exclusion. Returns
-     * empty if the endpoint is not excluded from its application.
+     * Returns the time after which an operator must have selected the version of {@code entry} to let this barred
+     * endpoint serve. This is the value that {@link RolloutState#decidedAt} had when the endpoint was last barred.
+     * Returns empty if the endpoint is not barred.
      */
     OptionalLong leftOutAfter(Offer entry) {
         Optional<ContainerProtection> newer = newerThan(entry);
@@ -229,8 +252,9 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy without the exclusions that an operator has overridden. An operator overrides an exclusion by
-     * selecting the excluded definition's version afterwards.
+     * Returns a copy that no longer bars the endpoints in {@code entries} whose version an operator has since selected,
+     * for example with {@code scrimp promote}. Selecting a version counts as approving its filters. Offers from another
+     * owner stay barred.
      */
     Rivals withoutAskedFor(Collection<Offer> entries, RolloutState decisions) {
         Map<String, ContainerProtection> kept = new HashMap<>(containers);
@@ -248,8 +272,8 @@ public record Rivals(
     }
 
     /**
-     * Returns whether the owner has deliberately switched to a definition that was excluded earlier. This is the case
-     * if the offer has that definition and comes from the endpoints that were already serving the application.
+     * Returns whether {@code offer} shows that the application's owner now wants a definition that was barred earlier.
+     * It does if the very endpoints that served the application at that time now announce the barred definition.
      */
     private boolean isAdoptedBy(Offer offer) {
         return !offer.endpoints().isEmpty()
@@ -257,9 +281,13 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy without obsolete exclusions. The exclusion of a definition is obsolete if the serving endpoints
-     * have {@linkplain #isAdoptedBy switched} to that definition. It is also obsolete if the excluded source has
-     * changed its definition and no other source offers the old one.
+     * Returns a copy without the exclusions that the current {@code offers} make obsolete. A definition need no longer
+     * be excluded in two cases:
+     *
+     * <ul>
+     * <li>The endpoints that were serving the application have {@linkplain #isAdoptedBy switched} to it.
+     * <li>Its source now announces a different definition, and no other source announces the old one.
+     * </ul>
      */
     Rivals withoutSettled(Collection<Offer> offers) {
         return without(mark -> {

@@ -39,11 +39,14 @@ import java.util.stream.Stream;
  */
 final class RouteAssignment {
     /**
-     * The upstream name used for all closed HTTP paths (see {@link ClosedPaths}). No application can have this name.
+     * The name of the upstream that answers 503 on all blocked HTTP routes; see {@link ClosedPaths}. No application can
+     * have this name.
      */
     static final String CLOSED = "scrimp:closed";
 
-    /** The upstream of all {@link ClosedPaths} for TLS passthrough. */
+    /**
+     * The name of the upstream that rejects connections on all blocked TLS passthrough routes; see {@link ClosedPaths}.
+     */
     static final String CLOSED_TLS = "scrimp:closed-tls";
 
     private static final List<String> ROOT = List.of("/");
@@ -58,12 +61,14 @@ final class RouteAssignment {
     private final SortedMap<Integer, List<RouteSpec>> routesByPort = new TreeMap<>();
     private final SortedMap<Integer, List<PassthroughSpec>> passthroughsByPort = new TreeMap<>();
     private final List<PassthroughSpec> passthroughs = new ArrayList<>();
-    /** The claims that were not granted, by application and reason. */
+    /** The routes that applications requested but did not get, by application name and reason. */
     private final Map<String, Map<Obstacle, Loss>> losses = new HashMap<>();
     /** Lazily filled cache of the reasons for rejecting tenants' claims. */
     private final Map<ClaimOnHost, Optional<Obstacle>> refusals = new HashMap<>();
 
-    /** The first closed path on each host, by application. */
+    /**
+     * A sample of each application's blocked routes, for use in warnings. It has the first blocked path on each host.
+     */
     private final Map<String, List<Route>> closedRoutes = new HashMap<>();
 
     private final Set<String> decryptedForTrusted = new HashSet<>();
@@ -85,7 +90,7 @@ final class RouteAssignment {
         }
     }
 
-    /** Wildcards that members with join tokens claim, {@code *} included. */
+    /** The wildcard hosts that tenants request, such as {@code *.example.com} or {@code *}. */
     private final Set<String> limitedWildcards = new HashSet<>();
 
     /** The claims on wildcard hosts. This small map speeds up the lookup of the wildcards that cover each host. */
@@ -194,7 +199,7 @@ final class RouteAssignment {
         return passthroughsByPort;
     }
 
-    /** Returns one route for each host on which an application has closed paths. */
+    /** Returns a sample route for each host on which the paths of {@code application} are blocked. */
     List<Route> closedRoutes(String application) {
         return closedRoutes.getOrDefault(application, List.of());
     }
@@ -245,9 +250,10 @@ final class RouteAssignment {
     }
 
     /**
-     * Decides how a port is used when only tenants claim it. Rejected claims are ignored. A token that names the port
-     * takes precedence over a token that allows all ports. On a tie, HTTP and TLS take precedence over raw TCP, because
-     * raw TCP would block the port for other tenants' domains.
+     * Chooses the protocol of each port that only tenants request, ignoring rejected requests.
+     *
+     * <p>A tenant whose token names the port wins over one whose token allows all ports. If both tokens name it, HTTP
+     * and TLS win over raw TCP, because raw TCP would leave no room for other tenants' domains.
      */
     private void settlePorts() {
         Map<ListenPort, List<RouteClaim>> admitted = new HashMap<>();
@@ -369,10 +375,11 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns the paths of a claim that its application gets.
+     * Returns the paths of {@code claim} that its application gets on {@code host}, and records why it does not get the
+     * others.
      *
-     * @param admitted claims on the host that are not refused
-     * @param holders applications that already have a part of the host, by port and path
+     * @param admitted all claims on the host that were not rejected
+     * @param holders the application to which each port and path of the host has been assigned so far
      */
     private List<String> granted(
             String host, RouteClaim claim, List<RouteClaim> admitted, Map<PortPath, String> holders) {
@@ -395,9 +402,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns {@code paths}, leaving out any that are reserved for a protected application. A protected application has
-     * a list of competitors that must not take over its paths when it stops (see {@link Rivals}). A path is left out
-     * only if the requesting application is on that list.
+     * Returns {@code paths} without those that the application behind {@code claim} is barred from taking over. For
+     * example, an application that competed for a password-protected {@code /admin} must not inherit that path when the
+     * protected application stops; see {@link Rivals}.
      */
     private List<String> withoutClosed(String host, RouteClaim claim, List<String> paths, List<RouteClaim> admitted) {
         Set<ClosedPaths.Key> entries = obstacles.get(claim.claimant().application());
@@ -421,7 +428,10 @@ final class RouteAssignment {
         return open;
     }
 
-    /** Returns the paths of a claim that are still unassigned. If all are, returns the claim's own list. */
+    /**
+     * Returns the paths of {@code claim} that are not yet assigned to an application in {@code holders}. If all are
+     * free, the result is the same list object as {@code claim.paths()}.
+     */
     private List<String> free(String host, RouteClaim claim, Map<PortPath, String> holders) {
         List<String> free = new ArrayList<>(claim.paths().size());
         for (String path : claim.paths()) {
@@ -547,11 +557,11 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns whether a tenant must be denied a host because another owner with a stronger right to that host has also
-     * requested it.
+     * Returns whether the tenant behind {@code claim} must leave {@code host} to the owner of {@code other}. Between
+     * tenants, the token that matches the host more specifically wins. Against the operator, the tenant wins only if
+     * its token is more specific than {@code above}.
      *
-     * @param above the host name in the other owner's request, which is either {@code host} or a wildcard that covers
-     *     it
+     * @param above the host that {@code other} requests, which is either {@code host} or a wildcard that covers it
      */
     private static boolean yields(RouteClaim claim, String host, RouteClaim other, String above) {
         Claimant rival = other.claimant();
@@ -564,8 +574,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns a specific explanation if a tenant's application has lost a route to an operator's application with the
-     * same name. Returns empty otherwise.
+     * Explains the special case in which a tenant's application, such as {@code blog@example.com}, loses a route to the
+     * operator's application of the same name, {@code blog}. Returns empty if the winner, {@code holder}, has any other
+     * name.
      */
     private static Optional<Obstacle> namesake(RouteClaim claim, String holder) {
         String name = claim.claimant().application();

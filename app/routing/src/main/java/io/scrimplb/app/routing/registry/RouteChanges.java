@@ -70,7 +70,10 @@ public final class RouteChanges {
     }
 
     /**
-     * @param changed the applications that are being changed deliberately, which can lose routes without confirmation
+     * Describes what clients would notice if the spec {@code next} replaced {@code old}.
+     *
+     * @param changed the applications that the user is changing on purpose. Merely taking a route from one of them
+     *     needs no confirmation
      */
     static Effects of(ProxySpec old, ProxySpec next, Set<String> changed) {
         if (!old.listeners().equals(next.listeners())
@@ -86,7 +89,10 @@ public final class RouteChanges {
         return ofAll(part(old, matters, names), part(next, matters, names), changed);
     }
 
-    /** Reduces a spec to the matching routes, the upstreams that they need, and the named upstreams. */
+    /**
+     * Returns the part of {@code spec} that is worth comparing: the routes that {@code matters} accepts, their
+     * upstreams, and the upstreams listed in {@code named}. Listeners and TLS passthroughs are all kept.
+     */
     private static ProxySpec part(ProxySpec spec, Predicate<RouteSpec> matters, Set<String> named) {
         List<RouteSpec> routes = spec.routes().stream().filter(matters).toList();
         Set<String> names = new HashSet<>(named);
@@ -136,7 +142,8 @@ public final class RouteChanges {
             if (!old.get().url().equals(next.get().url())) {
                 add(gains, called(next.get()) + " is served at ", next.get().url(), "");
                 if (old.get().port().equals(next.get().port())) {
-                    // The port's protocol has changed, and there is no redirect from the old URL.
+                    // The URL has changed but the port has not, so the port now speaks another protocol. Nothing can
+                    // redirect clients from the old URL, so report it as lost.
                     add(
                             losses,
                             called(old.get()) + " is no longer served at ",
@@ -254,7 +261,10 @@ public final class RouteChanges {
                 .toList();
     }
 
-    /** Warns if an application is protected only on certain domains, and gains a host that is not among them. */
+    /**
+     * Warns if {@code host} is new to the application and lacks an access filter that all its previous hosts had. This
+     * happens when a filter, such as a password, is limited to certain domains.
+     */
     private void compareNewHost(String application, String host) {
         Set<String> hosts = oldHosts.getOrDefault(application, Set.of());
         if (hosts.isEmpty() || hosts.contains(host)) {
@@ -284,7 +294,10 @@ public final class RouteChanges {
         return filter instanceof DenySpec ? Optional.of("deny list") : Optional.empty();
     }
 
-    /** Returns the kinds of protection that an application has on all of the given hosts. */
+    /**
+     * Returns the kinds of access control, such as "password" or "allow list", that {@code upstream} applies on every
+     * one of the {@code hosts}.
+     */
     private static Set<String> kinds(@Nullable UpstreamSpec upstream, Set<String> hosts) {
         List<FilterSpec> filters = upstream == null ? List.of() : reached(upstream.filters());
         Set<String> kinds = kinds(filters.stream());

@@ -26,7 +26,7 @@ final class RouteList extends AbstractList<Route> implements RandomAccess {
     /** The running total of path prefixes: element {@code i} counts the prefixes in route specs 0 to {@code i}. */
     private final int[] ends;
 
-    /** The port of each spec. */
+    /** The listen port of each element of {@code routes}. */
     private final int[] ports;
 
     RouteList(List<Route> connections, Map<Integer, List<RouteSpec>> routesByPort) {

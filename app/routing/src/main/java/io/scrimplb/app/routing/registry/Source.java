@@ -42,7 +42,7 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
 
     /** A source whose applications are checked against its rights, the operator's policy and the quotas. */
     sealed interface Announcer extends Source permits Lease, MemberSource {
-        /** Returns the address that the source claims to have. */
+        /** Returns the address that the source reports for itself, which has not been verified. */
         @Nullable
         InetAddress address();
 

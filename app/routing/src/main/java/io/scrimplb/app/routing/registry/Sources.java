@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * rows, or the same table if nothing has changed.
  */
 final class Sources {
-    /** Maximum number of backends that are kept while they are away. The oldest is dropped first. */
+    /**
+     * Maximum number of backends that are remembered after leaving the cluster. The one that has been gone longest is
+     * dropped first.
+     */
     static final int MAX_AWAY = 1_000;
 
     static final Sources NONE = new Sources(Map.of(Offer.STATIC, Source.Configuration.EMPTY), Map.of());
@@ -72,7 +75,7 @@ final class Sources {
         return Collections.unmodifiableList(present);
     }
 
-    /** Returns the backends that are away, oldest first. */
+    /** Returns the backends that have left the cluster but are still remembered, in the order in which they left. */
     List<MemberSource> away() {
         return Collections.unmodifiableList(away);
     }
@@ -103,8 +106,8 @@ final class Sources {
     }
 
     /**
-     * Returns the sources whose offers were ended on purpose, each with the reason. Only the most recent change to the
-     * table is covered.
+     * Returns the sources that were deleted or revoked by the change that produced this table, keyed by handle. Earlier
+     * changes are not included.
      */
     Map<String, Ending> endings() {
         return Collections.unmodifiableMap(endings);
@@ -132,7 +135,10 @@ final class Sources {
                 : new Sources(next, deleted ? Map.of(handle, Ending.DELETED) : Map.of());
     }
 
-    /** Removes sources whose credentials were revoked. A member stays, without offers, until it leaves the view. */
+    /**
+     * Returns a table without the sources whose credentials were revoked. A member that is still in the cluster stays
+     * listed until it leaves, but loses its applications.
+     */
     Sources withoutRevoked(List<Source.Announcer> revoked) {
         Map<String, Source> next = new LinkedHashMap<>(rows);
         Map<String, Ending> ended = new LinkedHashMap<>();
@@ -159,7 +165,12 @@ final class Sources {
         return find(self) == null ? with(newMember(self, true, rows)) : this;
     }
 
-    /** @param changes receives the joins, leaves and suspicions, in that order */
+    /**
+     * Returns a table whose members match the cluster {@code view}. A member that has left is kept for a while if it
+     * has applications, because they are probably still running.
+     *
+     * @param changes receives the joins, leaves and suspicions, in that order
+     */
     Sources withView(ClusterView view, RegistryPolicy.Retention retention, Uptime now, List<MemberChange> changes) {
         Map<String, Source> next = new LinkedHashMap<>(rows);
         Map<String, MemberSource> unseen = new HashMap<>();
@@ -214,9 +225,9 @@ final class Sources {
             return this;
         }
         MemberSource next = known.withAnnouncement(announcement, facts);
-        // If the backend has restarted, remove the entry of its old process. Check this whenever the verified facts
-        // change: the match is by address, and a backend may connect through a tunnel before its direct address is
-        // known.
+        // A restarted backend joins as a new member, so remove what its old process left behind. The two are matched by
+        // address. Try again whenever the verified facts change, because a backend that first connects through a tunnel
+        // reveals its address only later.
         return facts.equals(known.facts()) ? with(next) : with(next).withoutPreviousRunOf(next);
     }
 

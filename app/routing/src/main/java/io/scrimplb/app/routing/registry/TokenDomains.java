@@ -19,8 +19,9 @@ record TokenDomains(Set<String> domains) {
     }
 
     /**
-     * Returns whether another token matches a host more specifically than the given rights. The operator is never
-     * outranked.
+     * Returns whether a tenant with {@code rights} must leave {@code host} to another token that matches it more
+     * specifically. For example, a token for {@code blog.example.com} outranks one for {@code *.example.com}. The
+     * operator is never outranked.
      */
     boolean isOutranked(Claims rights, String host) {
         return !rights.unlimited()

@@ -33,8 +33,8 @@ final class TokenSharing {
         }
 
         /**
-         * Returns whether the other tenant has a more specific token than this tenant for any host that the other
-         * tenant offers.
+         * Returns whether this tenant must give way to the tenant {@code other}. It must if {@code other} has the more
+         * specific token for one of the hosts that {@code other} requests.
          */
         private boolean yieldsTo(Party other) {
             return !rights.unlimited()

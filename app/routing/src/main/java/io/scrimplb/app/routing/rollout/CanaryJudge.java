@@ -51,7 +51,11 @@ final class CanaryJudge {
     /** @param why a sentence that describes the observations, in which "it" refers to the canary */
     record Verdict(Result result, String why) {}
 
-    /** @param elapsed the time since the step began */
+    /**
+     * Decides whether a canary has passed its current rollout step, has failed, or needs further observation.
+     *
+     * @param elapsed the time since the step began
+     */
     static Verdict judge(
             RolloutSettings.Automatic rules, VersionSample current, VersionSample canary, Duration elapsed) {
         boolean failsMore = 100 * (canary.failureShare() - current.failureShare()) > rules.maxExtraErrors();

@@ -13,14 +13,14 @@ import java.util.function.BinaryOperator;
 /**
  * A running version of an application.
  *
- * <p>A version that would change the application's protective filters is excluded. It serves only if an operator
- * selects it after the exclusion.
+ * <p>A version whose access filters differ from those that now protect the application is <i>left out</i>: it gets no
+ * requests until an operator approves it, for example by promoting it.
  *
  * @param endpoints the number of endpoints, or 0 if only other load balancers can reach the version
- * @param compatibleWith additional versions that may serve alongside this version
+ * @param compatibleWith additional versions that may receive requests at the same time as this version
  * @param settings the rollout settings
- * @param leftOutAfter the value of {@link RolloutState#decidedAt} when the version was excluded, or empty if it is not
- *     excluded
+ * @param leftOutAfter the value of {@link RolloutState#decidedAt} when the version was left out, or empty if it needs
+ *     no approval. Only a later decision counts as approval
  */
 public record OfferedVersion(
         ApplicationVersion version,
@@ -29,8 +29,9 @@ public record OfferedVersion(
         RolloutSettings settings,
         OptionalLong leftOutAfter) {
     /**
-     * Orders conflicting rollout settings so that all load balancers make the same choice. Settings with {@code gate}
-     * enabled come first, followed by settings with a canary.
+     * Sorts the most cautious rollout settings first, so that all load balancers pick the same ones when a version's
+     * endpoints disagree. Settings with {@code gate}, which keeps incompatible versions apart, come first, followed by
+     * settings with a canary.
      */
     private static final Comparator<RolloutSettings> CAUTIOUS = Comparator.comparing(
                     (RolloutSettings one) -> !one.gate())
@@ -48,8 +49,8 @@ public record OfferedVersion(
     }
 
     /**
-     * Merges entries with the same version and sorts the result in ascending order. A compatibility range is kept only
-     * if all merged entries declare it.
+     * Combines the elements of {@code all} that describe the same version, and sorts the result by ascending version. A
+     * {@code compatibleWith} range is kept only if all combined elements declare it.
      */
     static List<OfferedVersion> joined(List<OfferedVersion> all) {
         SortedMap<ApplicationVersion, OfferedVersion> joined = new TreeMap<>();
@@ -80,8 +81,8 @@ public record OfferedVersion(
     }
 
     /**
-     * Combines two descriptions of the same version. If only one of them needs an operator's approval to serve, the
-     * other is returned.
+     * Combines two groups of endpoints that run the same version. If only one group needs an operator's approval to get
+     * requests, that group is ignored.
      */
     private OfferedVersion join(OfferedVersion other) {
         if (leftOutAfter.isPresent() != other.leftOutAfter.isPresent()) {

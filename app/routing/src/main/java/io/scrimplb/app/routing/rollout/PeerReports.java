@@ -18,16 +18,18 @@ final class PeerReports {
     /** How long a report stays valid. Each load balancer resends its report every five seconds. */
     static final Duration LIFETIME = Duration.ofSeconds(15);
 
-    /** How long versions count as responding after their last successful response. */
+    /**
+     * For how long after a successful response this load balancer tells its peers that the application is answering.
+     */
     static final Duration ANSWERING = Duration.ofSeconds(5);
 
     /**
-     * How long to wait for confirmation after the serving versions appear to have stopped. During this time, the other
-     * load balancers check whether they can still reach those versions, and client requests are queued.
+     * How long to wait for the other load balancers to confirm an outage before failing over to another version.
+     * Meanwhile, they test whether the versions in use still respond to them, and client requests are queued here.
      */
     static final Duration DOUBT = Duration.ofSeconds(2);
 
-    /** Interval between probes while a peer reports that the versions have stopped. */
+    /** Interval at which this load balancer probes the application to verify an outage that a peer reports. */
     private static final Duration PROBE_PAUSE = Duration.ofSeconds(1);
 
     private record Report(List<ApplicationVersion> serving, Reach reach, Duration age) {}
@@ -42,13 +44,12 @@ final class PeerReports {
     private Duration sinceProbe = PROBE_PAUSE;
 
     /**
-     * The parts of the reports that affect the rollout plan.
+     * The parts of the peers' reports that affect the rollout plan.
      *
-     * @param serving the versions that each peer serves
-     * @param onlyUnreachable whether the serving versions have stopped responding to this load balancer but still
-     *     respond to a peer
-     * @param mayAnswerElsewhere whether the serving versions might still respond to a peer. This is true if a peer gets
-     *     responses or has not yet confirmed the outage
+     * @param serving for each peer, the versions to which it sends requests
+     * @param onlyUnreachable whether an outage seen here is only a local network problem, because a peer still gets
+     *     responses
+     * @param mayAnswerElsewhere whether a peer gets responses, or still has time to report that it does
      */
     record Summary(List<List<ApplicationVersion>> serving, boolean onlyUnreachable, boolean mayAnswerElsewhere) {
         boolean serves(ApplicationVersion version) {
@@ -81,13 +82,17 @@ final class PeerReports {
         reports.remove(id);
     }
 
-    /** Expires old reports and updates the local state of the serving versions. */
+    /**
+     * Discards expired peer reports, and checks whether the versions in use still respond to this load balancer. Also
+     * sends a probe if one is due.
+     */
     void tick(Duration elapsed, String application, RolloutPlan plan, Rollouts.Traffic traffic) {
         reports.replaceAll(
                 (id, old) -> new Report(old.serving(), old.reach(), old.age().plus(elapsed)));
         reports.values().removeIf(report -> report.age().compareTo(LIFETIME) >= 0);
-        // Watch for an outage of the serving versions only if it could cause a switch to another version, here or on a
-        // peer.
+        // Check whether the versions in use still respond, but only if the result is needed. There are two cases: a
+        // peer has reported an outage and wants it confirmed, or there are several versions, so a failover would have
+        // to be agreed with the peers.
         boolean matters = isReported(Reach.STOPPED)
                 || (!reports.isEmpty() && !plan.split().groups().isEmpty());
         List<ApplicationVersion> serving = matters ? plan.serving() : List.of();
@@ -108,22 +113,25 @@ final class PeerReports {
     }
 
     /**
-     * Returns whether the next tick will probe the serving versions. The probe verifies a peer's report that these
-     * versions have stopped. Waiting for client requests instead could take a long time.
+     * Returns whether the next tick should probe the application, because a peer reports an outage that has not been
+     * seen here. Without a probe, confirming the outage would depend on a client request, which may not come soon.
      */
     boolean isProbeDue() {
         return !stopped && isReported(Reach.STOPPED) && sinceProbe.compareTo(PROBE_PAUSE) >= 0;
     }
 
     /**
-     * Returns whether the load balancers disagree on whether the versions have stopped. In that case, lost messages
-     * must be resent quickly.
+     * Returns whether a peer disagrees with this load balancer about whether the versions in use are down. While that
+     * lasts, the local report is resent on every tick, in case it was lost.
      */
     boolean isInDoubt() {
         return reports.values().stream().anyMatch(report -> (report.reach() == Reach.STOPPED) != stopped);
     }
 
-    /** Returns the reachability of the serving versions from this load balancer. */
+    /**
+     * Returns whether the versions to which this load balancer sends requests are answering, are down, or have not been
+     * heard from recently.
+     */
     Reach here() {
         return stopped ? Reach.STOPPED : silentFor.compareTo(ANSWERING) < 0 ? Reach.ANSWERING : Reach.UNKNOWN;
     }

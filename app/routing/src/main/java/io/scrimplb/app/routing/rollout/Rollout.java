@@ -21,14 +21,15 @@ import org.jspecify.annotations.Nullable;
 /** One load balancer's view of the rollout of one application. Not thread-safe. */
 final class Rollout {
     /**
-     * How long the current version may be missing before the version that serves in its place becomes current. Without
+     * How long the current version may be missing before its substitute is recorded as the new current version. Without
      * this delay, a restart of all backends would promote whichever version came up first.
      */
     static final Duration GRACE = Duration.ofSeconds(15);
 
     /**
-     * How long a canary's progress is kept while the canary has no endpoints. An application's state is kept equally
-     * long if no version is offered and no decision is recorded.
+     * How long rollout state outlives the endpoints that it describes. After this time without endpoints, a canary
+     * loses the steps that it has passed. An application without endpoints is forgotten too, unless a decision such as
+     * a rollback is recorded for it.
      */
     static final Duration FORGET = Duration.ofMinutes(10);
 
@@ -42,8 +43,8 @@ final class Rollout {
     private final PeerReports reports = new PeerReports();
 
     /**
-     * How long the current version has been in doubt. It is in doubt if it was only guessed, or if another version is
-     * serving in its place.
+     * How long the current version recorded in {@code state} has been either a mere guess, or different from the
+     * version actually in use.
      */
     private Duration unsure = Duration.ZERO;
 
@@ -51,13 +52,14 @@ final class Rollout {
     private Duration canaryMissing = Duration.ZERO;
 
     /**
-     * Whether this load balancer has ever been offered the version that {@code state} names as current. If not, the
-     * state may come from an old file.
+     * Whether the version that {@code state} names as current has ever had an endpoint on this load balancer. If not,
+     * the state may come from an outdated file, and a peer's choice is more credible.
      */
     private boolean confirmed;
 
     /**
-     * Whether this load balancer is waiting for its peers' state. No additional version may start serving until then.
+     * Whether this load balancer has just joined and is waiting to learn which versions its peers use. Until then, it
+     * sends no requests to a version that was not already getting them.
      */
     private boolean asking;
 
@@ -71,11 +73,11 @@ final class Rollout {
     }
 
     /**
-     * Updates the offered versions.
+     * Sets the versions of the application that are running, and recomputes the plan.
      *
      * @param versions the distinct versions in ascending order
      * @param settled whether all backends in the cluster have announced their applications
-     * @return whether the serving versions changed
+     * @return whether the set of versions that get requests has changed
      */
     boolean offer(List<OfferedVersion> versions, boolean settled, Instant now) {
         RolloutState next = state;
@@ -109,7 +111,11 @@ final class Rollout {
         return asking && !plan.serving().containsAll(next.serving()) ? RolloutPlanner.undecided(of, offered) : next;
     }
 
-    /** @return whether the serving versions changed */
+    /**
+     * Adopts {@code next} as the state and recomputes the plan.
+     *
+     * @return whether the set of versions that get requests has changed
+     */
     private boolean use(RolloutState next) {
         RolloutPlan before = plan;
         boolean sameStep = next.equals(state);
@@ -163,9 +169,9 @@ final class Rollout {
         news |= before != reports.here() || reports.isInDoubt();
         if (isUnsure()) {
             unsure = unsure.plus(elapsed);
-            // After a delay, record the version that is actually serving as the current one. The delay is normally
-            // short, so that load balancers that chose different versions agree quickly. Wait longer if there is only
-            // one version and an operator has put it on hold.
+            // After a delay, record the version in use as the current one. A short delay lets load balancers that chose
+            // differently agree quickly. Use the long delay if an operator has put this version on hold, and it gets
+            // requests only because no other version is running.
             boolean held = offered.size() == 1 && state.isMarked(plan.current(), Mark.Kind.HELD);
             if (unsure.compareTo(held ? FORGET : GRACE) >= 0) {
                 change(state.takenOverBy(plan.current(), now));
@@ -232,8 +238,8 @@ final class Rollout {
     }
 
     /**
-     * Returns whether it is time to probe the serving versions. Probes are needed when a peer has lost contact with
-     * those versions and wants to know whether this load balancer still reaches them.
+     * Returns whether it is time to probe the application. A peer that gets no more responses from it needs to know
+     * whether this load balancer still does.
      */
     boolean isProbeDue() {
         return reports.isProbeDue();
@@ -259,8 +265,9 @@ final class Rollout {
         Choice winner = better ? other : own;
         Choice loser = better ? own : other;
         if (winner.at() != loser.at()) {
-            // The later choice normally wins. Fall back to the earlier choice if the later one's version has been put
-            // on hold or rolled back. Never fall back to the initial guess of a newly joined load balancer.
+            // The more recent promotion or rollback normally wins. However, the version that it chose may also have
+            // been put on hold or rolled back. In that case, use the older choice if its version is still usable,
+            // unless that choice was only a guess.
             boolean overruled = loser.since() != RolloutState.GUESSED
                     && isStopped(winner, merged)
                     && !isStopped(loser, merged)
@@ -268,9 +275,9 @@ final class Rollout {
             return overruled ? new Choice(loser.version(), winner.at() + 1, loser.since()) : winner;
         }
         if (better) {
-            // Adopt the peer's higher-ranked choice, unless its version cannot serve and ours can. The peer may not
-            // have noticed yet that its version has stopped. If that version is running after all, the peer will report
-            // it again.
+            // The peer's choice ranks higher, so normally adopt it. Keep ours if only our version is usable, because
+            // the peer may not have noticed yet that its version has stopped. If it is running after all, the peer's
+            // next report corrects this.
             return canServe(other, merged) || !canServe(own, merged) || state.isGuess() ? other : own;
         }
         return !confirmed && canServe(other, merged) && other.since() != RolloutState.GUESSED ? other : own;
@@ -284,7 +291,7 @@ final class Rollout {
         return runs(choice.version()) && !by.isMarked(choice.version(), Mark.Kind.ROLLED_BACK);
     }
 
-    /** Returns whether a version is offered here or is served by another load balancer. */
+    /** Returns whether a version is running: it has endpoints here, or another load balancer sends requests to it. */
     private boolean runs(ApplicationVersion version) {
         return isOffered(version) || reports.summary().serves(version);
     }
@@ -318,8 +325,8 @@ final class Rollout {
         remembered.put(state.current().text(), VersionState.RECENT);
         Stream.concat(state.marks().keySet().stream(), state.rollBacks().keySet().stream())
                 .forEach(version -> state.mark(version)
-                        // Do not report a running version as replaced just because an operator has put it on hold. A
-                        // canary on hold keeps its percentage of the clients.
+                        // The code below reports a version on hold as REPLACED. Skip that while the version is running,
+                        // because it may be a canary that still gets its percentage of the clients.
                         .filter(mark -> mark.kind() != Mark.Kind.HELD
                                 || plan.entry(version).isEmpty())
                         .ifPresent(mark -> remembered.put(

@@ -68,8 +68,9 @@ public enum RolloutAction {
     }
 
     /**
-     * Clears all decisions about a version by writing tombstones. The tombstones are written even if no decision is
-     * known here, because another load balancer may have recorded one.
+     * Returns a state in which {@code version} is no longer on hold, replaced or rolled back. The cancellation is
+     * recorded even if no such decision is known here, because another load balancer may have one that must be
+     * overridden.
      */
     private static RolloutState resumed(RolloutState state, ApplicationVersion version, long at) {
         return state.withMark(version, lifted(at)).withRollBack(version, lifted(at));
@@ -85,15 +86,17 @@ public enum RolloutAction {
     }
 
     /**
-     * Returns the state after a promotion. Earlier decisions about the promoted version are kept. An operator may have
-     * just paused or rolled back that version, and an automatic promotion must not override this.
+     * Returns a state in which {@code version} is current and the versions used so far are recorded as replaced.
+     *
+     * <p>A hold or rollback of {@code version} stays in effect. An operator may have just ordered it, and an automatic
+     * promotion must not override that.
      */
     static RolloutState promoted(
             RolloutState state, RolloutPlan plan, ApplicationVersion version, String why, long at, Instant now) {
         RolloutState next = chosen(state, version, at, now);
         for (Entry other : plan.versions()) {
-            // Record older waiting versions as replaced too. Otherwise one of them would become the next canary after
-            // this promotion.
+            // An older version that is still waiting for its turn counts as replaced too. Otherwise it could become the
+            // next canary after this promotion.
             boolean outdated = other.role() == Role.WAITING && other.version().compareTo(version) < 0;
             if (!other.version().equals(version) && (!other.role().waits() || outdated)) {
                 next = next.withMark(other.version(), new Mark(Mark.Kind.REPLACED, why, at));
@@ -127,8 +130,8 @@ public enum RolloutAction {
     }
 
     /**
-     * Selects a new current version for a rollback: the previous version, or a version that serves alongside the
-     * current version.
+     * Returns a state in which another running version is current, because the current one is being rolled back. A
+     * version that was replaced by an earlier promotion is preferred.
      */
     private static RolloutState returned(RolloutState state, RolloutPlan plan, long at, Instant now) throws Refused {
         ApplicationVersion current = plan.current();

@@ -26,13 +26,13 @@ public record RolloutMessage(
         this(application, state, List.of(), Reach.UNKNOWN, Optional.empty());
     }
 
-    /** The reachability of the serving versions from one load balancer. */
+    /** Whether a load balancer gets responses from the versions to which it sends an application's requests. */
     public enum Reach {
         /** The versions have recently responded to a request. */
         ANSWERING,
         /**
-         * No endpoint of the serving versions can handle requests. Other load balancers react to this value by probing
-         * those endpoints.
+         * All endpoints of the versions in use appear to be down. Other load balancers that receive this value probe
+         * the endpoints to confirm the outage.
          */
         STOPPED,
         UNKNOWN

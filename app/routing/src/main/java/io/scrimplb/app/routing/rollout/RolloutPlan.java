@@ -10,17 +10,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Assigns a role to each version of an application.
+ * Says which versions of an application get requests, and which are kept in reserve.
  *
- * @param current the version with which all other versions must be compatible
- * @param versions the serving versions, followed by the other versions in failover order
- * @param split the equivalent traffic split for the proxy
+ * @param current the main version. Other versions must be compatible with it to get requests at the same time
+ * @param versions the versions that get requests, followed by the others in failover order
+ * @param split the same plan in the form that the proxy uses
  */
 public record RolloutPlan(ApplicationVersion current, List<Entry> versions, SplitSpec split) {
     /** The plan for an application that has no versions or no endpoints. */
     public static final RolloutPlan NONE = new RolloutPlan(ApplicationVersion.NONE, List.of(), SplitSpec.NONE);
 
-    /** The reason shown for a waiting version on a load balancer that has just joined. */
+    /**
+     * The status text for a version that gets no requests yet, because this load balancer has just joined and does not
+     * know which versions its peers use.
+     */
     static final String UNDECIDED = "waits until the other load balancers report which version they serve";
 
     public RolloutPlan {
@@ -33,7 +36,10 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         SERVING,
         /** Receives the requests of a percentage of the clients. */
         CANARY,
-        /** Receives the requests that the preferred version cannot handle. */
+        /**
+         * Receives only the requests that another version cannot take. The {@code prefer} setting decides which version
+         * is tried first.
+         */
         SPARE,
         /** Receives no requests as long as another version can serve. */
         WAITING,
@@ -42,8 +48,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         /** Receives no requests because it was found to be faulty. */
         ROLLED_BACK,
         /**
-         * A waiting version that the proxy is using because no other version can serve. This role appears only in the
-         * status.
+         * Would normally receive no requests, but is used as a fallback because no other version is available. This
+         * role appears only in the status.
          */
         STANDING_IN;
 
@@ -52,7 +58,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
 
-        /** Returns whether a version with this role must not serve alongside the current version. */
+        /** Returns whether this role keeps a version from getting requests in normal operation. */
         public boolean waits() {
             return this == WAITING || this == REPLACED || this == ROLLED_BACK;
         }
@@ -96,19 +102,28 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
                 .toList();
     }
 
-    /** Returns whether versions are running but none may serve until an operator intervenes. */
+    /**
+     * Returns whether every running version is barred from getting requests until an operator intervenes, for example
+     * because all were rolled back.
+     */
     public boolean isBlocked() {
         return !versions.isEmpty()
                 && versions.stream()
                         .allMatch(entry -> entry.role().waits() && !entry.why().equals(UNDECIDED));
     }
 
-    /** Returns whether a version is waiting. Returns false for an unknown version. */
+    /**
+     * Returns whether this plan gives {@code version} no requests in normal operation. Returns false for an unknown
+     * version.
+     */
     public boolean keepsWaiting(ApplicationVersion version) {
         return entry(version).filter(entry -> entry.role().waits()).isPresent();
     }
 
-    /** Returns whether a version is waiting or is a canary. Returns false for an unknown version. */
+    /**
+     * Returns whether this plan restricts the traffic to {@code version}, either to nothing or to a canary's
+     * percentage. Returns false for an unknown version.
+     */
     public boolean holdsBack(ApplicationVersion version) {
         return entry(version)
                 .filter(entry -> entry.role().waits() || entry.role() == Role.CANARY)
@@ -116,10 +131,11 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * Returns a copy of this plan for the status display. A waiting version may be serving requests because no other
-     * version can. The copy gives such versions the role {@code STANDING_IN}.
+     * Returns a copy of this plan that shows failovers in the status. When the current version is unavailable, the
+     * proxy may fall back to a version that was not meant to get requests. The copy gives such versions the role {@code
+     * STANDING_IN}.
      *
-     * @param serving the announced version strings of the versions that are actually serving
+     * @param serving the announced version strings of the versions that the proxy is actually using
      */
     public RolloutPlan withStandIns(Set<String> serving) {
         String why = "serves temporarily, because the endpoints of " + current + " are unavailable";

@@ -20,8 +20,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Computes a rollout plan. The rollout state names a current version. The previous plan affects the result only while
- * that version is missing.
+ * Decides which of an application's running versions get requests.
+ *
+ * <p>It starts with the version that the rollout state records as current, and adds the versions that are compatible
+ * with it. If that version is missing, a substitute is chosen, preferably one that got requests under the previous
+ * plan.
  */
 final class RolloutPlanner {
     /**
@@ -69,19 +72,24 @@ final class RolloutPlanner {
                         Comparator.comparing((ApplicationVersion version) -> !version.equals(current))
                                 .thenComparing(successors(state, current))))
                 .forEach(planner::admit);
-        // Allow fallback to a standby version only if the serving versions have really stopped. If a peer can still
-        // reach one of them, it is still running.
+        // Decide whether the proxy may fail over to a version that is kept in reserve. It must not while a peer can
+        // reach a version in use that is unreachable from here, or incompatible versions could get requests at the same
+        // time.
         boolean standIns = !planner.admitted.removeIf(OfferedVersion::isElsewhere) && !elsewhere.onlyUnreachable();
         if (!planner.admitted.isEmpty()) {
             planner.divide();
         }
-        // The "pin" setting lets a client request a specific version. Disable pinning while no version is serving.
-        // During that time the application uses the filters of a standby version, which may give weaker protection.
+        // The "pin" setting lets a client request a specific version. Disable it if no version is cleared to get
+        // requests. The application then uses the access filters of a reserve version, which may be weaker than those
+        // of the requested one.
         Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
         return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin);
     }
 
-    /** Returns a plan in which all versions wait. */
+    /**
+     * Returns a plan that gives no version any requests. It is used until the other load balancers have reported which
+     * versions they use.
+     */
     static RolloutPlan undecided(RolloutState state, List<OfferedVersion> offered) {
         RolloutPlanner planner = new RolloutPlanner(state, state.current());
         offered.forEach(one -> planner.keep(one, Role.WAITING, RolloutPlan.UNDECIDED));
@@ -107,8 +115,8 @@ final class RolloutPlanner {
     private static Comparator<ApplicationVersion> heirs(
             RolloutState state, RolloutPlan before, Set<ApplicationVersion> servedElsewhere) {
         Set<ApplicationVersion> served = new HashSet<>(before.serving());
-        // Check whether a peer serves a version that this load balancer does not. If so, the ordering must not favor
-        // the previous local choice, or each load balancer would keep its own.
+        // The ordering normally sticks with this load balancer's previous choice. It must not if a peer uses a version
+        // that is not used here, or each would keep its own choice and they would never agree.
         boolean agreed = !served.addAll(servedElsewhere);
         // Rank unversioned endpoints last if a numbered version was serving. They are compatible with every version, so
         // making them current would lose the record of which numbered version came first.
@@ -125,9 +133,15 @@ final class RolloutPlanner {
     }
 
     /**
-     * Orders the versions that could take over from a given version. Versions that have not been put on hold, replaced
-     * or rolled back come first. Next, versions in the same release line are preferred. Finally, higher versions are
-     * tried in ascending order, followed by lower versions in descending order.
+     * Orders versions by how suitable they are to take over from the version {@code of}, best first. The criteria are,
+     * in order:
+     *
+     * <ol>
+     * <li>The version has not been put on hold, replaced or rolled back.
+     * <li>It is in the same release line as {@code of}.
+     * <li>It is higher than {@code of}.
+     * <li>It is closer to {@code of}.
+     * </ol>
      */
     private static Comparator<ApplicationVersion> successors(RolloutState state, ApplicationVersion of) {
         return Comparator.comparing((ApplicationVersion version) ->
@@ -183,7 +197,10 @@ final class RolloutPlanner {
         return new Entry(one.version(), one.endpoints(), role, percent, held, why);
     }
 
-    /** Divides the requests among the admitted versions. */
+    /**
+     * Assigns a role to each version that may get requests: a regular version, a canary, or a spare for what the
+     * preferred version cannot take.
+     */
     private void divide() {
         admitted.sort(Comparator.comparing(OfferedVersion::version).reversed());
         List<OfferedVersion> canaries = admitted.stream()
@@ -211,7 +228,12 @@ final class RolloutPlanner {
         }
     }
 
-    /** @param lower the other canary candidates, which have to wait */
+    /**
+     * Gives {@code canary} its percentage of the clients.
+     *
+     * @param lower lower versions that are also configured as canaries. They have to wait, because there is only one
+     *     canary at a time
+     */
     private void addCanary(OfferedVersion canary, List<OfferedVersion> lower) {
         canaryKey = canary.settings().canaryKey();
         int percent = canary.settings().canary(state.stepOf(canary.version())).orElseThrow();

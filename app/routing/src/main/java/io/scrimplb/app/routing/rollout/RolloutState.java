@@ -27,7 +27,10 @@ public record RolloutState(
         Step step,
         SortedMap<ApplicationVersion, Mark> marks,
         SortedMap<ApplicationVersion, Mark> rollBacks) {
-    /** The timestamp of a guessed current version, which loses to any choice known to another load balancer. */
+    /**
+     * A special value of {@code Choice.since}, meaning that the current version is only a guess. The earlier time wins
+     * when load balancers compare their choices, so a guess loses to a real choice.
+     */
     static final long GUESSED = Long.MAX_VALUE;
 
     /**
@@ -68,9 +71,9 @@ public record RolloutState(
     public record Step(ApplicationVersion canary, int passed, long at) {}
 
     /**
-     * A decision about a version.
+     * Records that a version was put on hold, replaced or rolled back, or that such a decision was cancelled.
      *
-     * @param why who made the decision or what was measured, worded to complete a sentence about the version
+     * @param why who made the decision or what was measured, worded to follow "because"
      * @param automatic whether this is an automatic rollback
      */
     public record Mark(Kind kind, String why, long at, boolean automatic) {
@@ -79,13 +82,16 @@ public record RolloutState(
         }
 
         /**
-         * The kinds of decision about a version. The order of the constants matters: when no other version can serve,
-         * it determines which of the marked versions takes over first.
+         * The kinds of decision about a version. The constants are in failover order: a version on hold, for example,
+         * is tried before one that was replaced.
          */
         public enum Kind {
             /** A tombstone that cancels earlier decisions about the version. */
             LIFTED,
-            /** The version keeps its current canary share, or gets no clients if it is not a canary. */
+            /**
+             * An operator has paused the version's rollout. A canary keeps its percentage of the clients, and any other
+             * version gets none.
+             */
             HELD,
             /** Another version was promoted. */
             REPLACED,
@@ -96,8 +102,8 @@ public record RolloutState(
 
     public RolloutState {
         marks = newest(marks, LATER_MARK);
-        // Limit the number of rollback entries. Evict tombstones first; they pile up because every promotion adds one.
-        // Evict an operator's rollbacks last, so that a series of automatic rollbacks cannot push them out.
+        // Limit the size of the map. First evict the LIFTED entries, which pile up because every manual promotion adds
+        // one. Then evict automatic rollbacks, so that a series of them cannot push out an operator's rollback.
         rollBacks = newest(
                 rollBacks,
                 Comparator.comparing(Mark::kind)
@@ -151,7 +157,10 @@ public record RolloutState(
         return mark(version).filter(mark -> mark.kind() == kind).isPresent();
     }
 
-    /** Returns whether an operator has promoted, resumed or rolled back to a version after the given timestamp. */
+    /**
+     * Returns whether an operator has approved {@code version} later than the timestamp {@code after}. Promoting it,
+     * resuming it and rolling back to it all count as approval.
+     */
     public boolean isAskedFor(ApplicationVersion version, long after) {
         Mark mark = marks.get(version);
         return mark != null && mark.kind() == Mark.Kind.LIFTED && mark.at() > after;
@@ -205,7 +214,10 @@ public record RolloutState(
         return new RolloutState(decidedAt, next, step, marks, rollBacks);
     }
 
-    /** Returns the state after a version has become current without an explicit decision. */
+    /**
+     * Returns a state in which {@code version} is current although it was not promoted, for example because the
+     * previous version has stopped.
+     */
     RolloutState takenOverBy(ApplicationVersion version, Instant now) {
         if (isGuess()) {
             return with(new Choice(version, choice.at(), now.toEpochMilli()));

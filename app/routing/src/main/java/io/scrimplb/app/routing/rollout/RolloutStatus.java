@@ -9,8 +9,8 @@ import java.util.Optional;
  *
  * @param progress a sentence that explains why the canary's automatic rollout has not advanced; empty if there is no
  *     automatic rollout
- * @param remembered the recorded state of the current version and of earlier versions, keyed by version string. For
- *     example, a stopped version is listed as rolled back if that would still apply when it starts again
+ * @param remembered what is recorded about each version, such as that it was rolled back, by version string. Stopped
+ *     versions are included, because the record applies again if they restart
  */
 public record RolloutStatus(RolloutPlan plan, Optional<String> progress, Map<String, VersionState> remembered) {
     public static final RolloutStatus NONE = new RolloutStatus(RolloutPlan.NONE, Optional.empty(), Map.of());

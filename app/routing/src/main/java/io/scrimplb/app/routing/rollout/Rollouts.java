@@ -19,14 +19,17 @@ import java.util.stream.Stream;
 /** One load balancer's view of the rollouts of all applications. Not thread-safe, except for {@link #isActive}. */
 public final class Rollouts {
     /**
-     * Maximum number of rollouts kept for applications that no source offers to this load balancer. At the limit, the
-     * rollouts with the most recent operator decisions are kept.
+     * Maximum number of applications whose rollout state is kept although this load balancer does not currently have
+     * them. At the limit, those with the most recent operator decisions are kept.
      */
     static final int MAX_EXPECTED = 1_000;
 
     private final Map<String, Rollout> known = new HashMap<>();
 
-    /** The applications in {@link #known} that are not offered here, and how long each has been without offers. */
+    /**
+     * The applications that have rollout state in {@link #known} but are missing from this load balancer's registry,
+     * and how long each has been missing.
+     */
     private final Map<String, Duration> expected = new HashMap<>();
 
     private volatile boolean active;
@@ -62,7 +65,10 @@ public final class Rollouts {
             return 0;
         }
 
-        /** Sends a request to the serving versions. The result shows in {@link #hasStopped} or {@link #takeProbeAnswer}. */
+        /**
+         * Sends a test request to the versions of {@code application} that are in use. A failure shows in {@link
+         * #hasStopped}, and a response in {@link #takeProbeAnswer}.
+         */
         default void probe(String application) {}
 
         /** Returns whether a probe has received a response since the previous call. */
@@ -74,14 +80,17 @@ public final class Rollouts {
         default void onNews(Runnable listener) {}
     }
 
-    /** @param listener called when {@link #plan} changes the serving versions; must not call back into this object */
+    /**
+     * @param listener called when {@link #plan} changes which versions get requests; must not call back into this
+     *     object
+     */
     public void onServingChanged(Runnable listener) {
         onServingChanged = listener;
     }
 
     /**
-     * Sets whether this load balancer has just joined and is still waiting for its peers' rollout state. While it
-     * waits, no additional version may start serving.
+     * Sets whether this load balancer has just joined and is waiting to learn which versions its peers use. Meanwhile,
+     * it sends no requests to a version that was not already getting them.
      *
      * @param waits true when the wait begins, false when it ends
      */
@@ -118,7 +127,10 @@ public final class Rollouts {
         return Collections.unmodifiableSet(known.keySet());
     }
 
-    /** Removes the applications that are not in the given set, but keeps any decisions made about them. */
+    /**
+     * Forgets the rollouts of applications that are not in {@code applications}. A rollout with recorded decisions,
+     * such as a rollback, is kept in case its application returns.
+     */
     public void keepOnly(Set<String> applications, Instant now) {
         for (String name : List.copyOf(known.keySet())) {
             if (!applications.contains(name) && !expected.containsKey(name)) {
@@ -162,7 +174,9 @@ public final class Rollouts {
         return active;
     }
 
-    /** Returns whether a peer is waiting for a probe that the next {@link #tick} will send. */
+    /**
+     * Returns whether the next {@link #tick} will probe an application to verify an outage that a peer has reported.
+     */
     public boolean isProbeDue() {
         return known.values().stream().anyMatch(Rollout::isProbeDue);
     }

@@ -26,7 +26,7 @@ public final class ClusterMetrics {
         }
     }
 
-    /** Counts a change of a member. Ignores events without a metric. */
+    /** Counts a membership event, such as a join or a departure. Events that have no metric label are ignored. */
     public static void memberChanged(Metrics metrics, Role role, MemberEvent event) {
         addChanges(metrics, role, event, 1);
     }

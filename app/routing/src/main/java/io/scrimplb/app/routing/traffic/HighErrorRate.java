@@ -24,13 +24,16 @@ public final class HighErrorRate {
     /** The fraction of failed requests at which an application is reported as failing. */
     public static final double FAILING = 0.03;
 
-    /** Minimum number of errors per second. Lower rates are not significant. */
+    /** An application with fewer errors per second than this is not reported, however few requests it gets. */
     public static final double FEWEST = 0.2;
 
     /** Number of errors in the last few seconds required to raise a new problem. */
     static final int FIRST_ERRORS = 3;
 
-    /** How long a problem persists if there are no further requests to show that it is resolved. */
+    /**
+     * How long a high error rate stays on the problem list after traffic stops. Without requests, there is no way to
+     * tell whether the application has recovered.
+     */
     static final Duration UNREFUTED = Duration.ofMinutes(1);
 
     /** How long an application is ignored after an outage, because its rates still include the outage's errors. */
@@ -40,20 +43,20 @@ public final class HighErrorRate {
     private static final double BLAMED = 0.8;
 
     /**
-     * The fraction of failed requests above which a single endpoint is reported, even if the application's overall
-     * error rate is low. Applies only if that endpoint causes nearly all of the errors.
+     * An endpoint that causes nearly all of an application's errors is reported once it fails more than this fraction
+     * of its own requests. This catches one bad endpoint among many, where the overall error rate stays low.
      */
     private static final double SICK = 0.1;
 
     /**
-     * Minimum fraction of requests that the other endpoints must receive before errors are attributed to one endpoint.
-     * With less traffic, their failure rates cannot be compared.
+     * Errors are blamed on one endpoint only if the other endpoints together get at least this fraction of the
+     * requests. With less traffic, there is too little evidence that they do better.
      */
     private static final double COMPARED = 0.1;
 
     /**
-     * The factor by which an endpoint's failure rate must exceed that of the other endpoints. If all fail equally, the
-     * cause is elsewhere.
+     * Errors are blamed on one endpoint only if its failure rate is at least this many times that of the others. If all
+     * fail equally, the cause is elsewhere.
      */
     private static final double WORSE = 3;
 
@@ -83,7 +86,11 @@ public final class HighErrorRate {
         this.traffic = traffic;
     }
 
-    /** @param down names of the applications whose errors have a known cause */
+    /**
+     * Passes each application whose error rate is too high to {@code to}, together with a problem that describes it.
+     *
+     * @param down names of the applications to skip, because they are already reported as down
+     */
     public void find(
             List<ApplicationStatus> applications,
             Set<String> down,
@@ -132,9 +139,11 @@ public final class HighErrorRate {
     }
 
     /**
-     * Returns whether the problem should keep naming the same endpoint as its cause. Identifying a faulty endpoint
-     * requires a comparison with the others, which often have too few requests for that. The earlier result is then
-     * kept as long as only that endpoint has errors.
+     * Returns whether to keep the problem {@code before}, which blames one endpoint, instead of {@code now}, which
+     * blames none.
+     *
+     * <p>Blaming an endpoint requires a comparison with the others, which often have too few requests for that. To keep
+     * the report stable, an endpoint stays blamed as long as it is the only one with errors.
      */
     static boolean keepsBlame(
             Problem before, Problem now, ApplicationStatus application, Function<EndpointStatus, Rates> rates) {

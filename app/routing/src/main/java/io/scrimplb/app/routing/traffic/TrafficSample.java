@@ -142,7 +142,10 @@ public final class TrafficSample {
         return counters == null || counters.requests() == 0;
     }
 
-    /** Sets the latency threshold for an application's slow requests. A value of 0 leaves it unchanged. */
+    /**
+     * Makes an application's requests count as slow from a duration of {@code nanos}. Does nothing if {@code nanos} is
+     * 0.
+     */
     public void slowFrom(String application, long nanos) {
         if (nanos > 0) {
             requests.getOrDefault(application, List.of()).forEach(counters -> counters.setSlow(nanos));

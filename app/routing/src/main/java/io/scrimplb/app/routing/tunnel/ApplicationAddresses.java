@@ -33,13 +33,16 @@ public final class ApplicationAddresses {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
     private static final InetAddress LOOPBACK6 = IpLiteral.parse("::1").orElseThrow();
 
-    /** Number of hash bits that identify a host in a tunnel. */
+    /** Size of the number with which a load balancer tells a tunnel which host, such as a container, to connect to. */
     private static final int HOST_NUMBER_BITS = 48;
 
     /**
-     * @param ports the TCP ports of endpoints that have no address of their own
+     * The destinations in the backend's current announcement.
+     *
+     * @param ports the TCP ports of the endpoints on the backend's own host
      * @param udpPorts the UDP ports of such endpoints
-     * @param own the endpoints that have their own address, by tunnel target
+     * @param own the endpoints that have their own IP address, such as containers, keyed by how a load balancer asks
+     *     for them through the tunnel
      */
     private record Announced(
             List<InetAddress> hosts,
@@ -122,8 +125,9 @@ public final class ApplicationAddresses {
     }
 
     /**
-     * Updates the load balancers' addresses, and returns whether the applications' candidate addresses must be
-     * recomputed.
+     * Works out from the load balancers' {@code addresses} whether one of them runs on this machine.
+     *
+     * @return whether the answer has changed, in which case the applications' addresses must be recomputed
      */
     public boolean loadBalancersAt(Set<InetAddress> addresses) {
         boolean before = besideLoadBalancer;
@@ -182,7 +186,8 @@ public final class ApplicationAddresses {
     }
 
     /**
-     * Returns the candidate addresses for a tunnel target, or an empty list if the target is not currently announced.
+     * Returns the addresses to try when a load balancer asks the tunnel for a connection to {@code asked}. The list is
+     * empty if this backend does not currently offer that destination.
      */
     List<InetSocketAddress> offered(TunnelTarget asked) {
         Announced now = announced;

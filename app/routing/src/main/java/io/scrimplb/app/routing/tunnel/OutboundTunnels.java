@@ -35,8 +35,9 @@ public final class OutboundTunnels implements AutoCloseable {
     private static final Duration ABSENT_FOR = Duration.ofMinutes(10);
 
     /**
-     * How long a stopping backend waits for requests that started after the load balancers reported it idle. The wait
-     * is kept short because it delays a restart, during which new requests are queued.
+     * How long a stopping backend keeps its tunnels open for last-moment requests, which began after the load balancers
+     * had reported none in flight. The wait is short because it prolongs a restart, during which new requests are
+     * queued.
      */
     private static final Duration LAST_REQUESTS = Duration.ofSeconds(3);
 
@@ -77,8 +78,8 @@ public final class OutboundTunnels implements AutoCloseable {
                     && !member.id().equals(view.self().id())) {
                 InetSocketAddress known = present.get(member.id());
                 InetSocketAddress now = port.addressOf(member);
-                // Do not replace a known address with the member's advertised one, which may be unreachable from here.
-                // addressOf() falls back to the advertised address while the cluster connection is down.
+                // While the cluster connection is down, addressOf() falls back to the member's advertised address,
+                // which may be unreachable from here. Keep the previously known address in that case.
                 next.put(member.id(), known != null && now.equals(member.address()) ? known : now);
             }
         }

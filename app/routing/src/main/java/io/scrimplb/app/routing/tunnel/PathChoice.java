@@ -25,8 +25,8 @@ final class PathChoice<E> {
     static final int MAX_PROBED = 32;
 
     /**
-     * Backoff between probes of an endpoint that is not directly reachable. If an endpoint is reached directly but its
-     * requests are failing, it is probed at the shortest interval of this backoff.
+     * The interval between test connections to one endpoint. It grows while the endpoint stays on the tunnel. It
+     * remains at the minimum for a directly connected endpoint whose requests are failing.
      */
     private static final Backoff PAUSE = Backoff.ofMillis(2_000, 30_000);
 
@@ -54,7 +54,10 @@ final class PathChoice<E> {
         return ways.values().stream().anyMatch(way -> way.direct);
     }
 
-    /** Sets the endpoints that are candidates for direct connections. New endpoints must be probed first. */
+    /**
+     * Sets the endpoints that might be reachable directly. A new endpoint uses the tunnel until a direct test
+     * connection succeeds.
+     */
     void endpoints(Set<E> next) {
         ways.keySet().retainAll(next);
         for (E endpoint : next) {
@@ -88,7 +91,10 @@ final class PathChoice<E> {
         return due;
     }
 
-    /** Records a probe result and returns whether the endpoint's path has changed. */
+    /**
+     * Records the result of a test connection, and returns whether it switches the endpoint from the tunnel to direct
+     * connections or back.
+     */
     boolean answered(E endpoint, Answer answer) {
         Way way = ways.get(endpoint);
         if (way == null || answer == Answer.NONE || way.direct == (answer == Answer.DIRECTLY)) {

@@ -17,10 +17,15 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Assigns a {@link TunnelAddress} to each backend. The address is derived from the backend's rights, name and real
- * address, so it is the same on all load balancers and across restarts. Cookies, hashes and operator overrides
- * therefore stay valid. A departed backend keeps its address until another backend needs it, because its tunnel may
- * still work while its cluster connection is down. Not thread-safe.
+ * Assigns each tunnelled backend a {@link TunnelAddress}, a synthetic IP address that stands for its tunnel. Not
+ * thread-safe.
+ *
+ * <p>The address is a hash of the backend's rights, name and real address, so it is the same on all load balancers and
+ * across restarts. Anything that refers to an endpoint by address, such as a sticky cookie or an operator's override,
+ * thus stays valid.
+ *
+ * <p>A backend that leaves the cluster keeps its address until another backend needs it, because its tunnel may still
+ * work.
  */
 final class TunnelAddresses {
     /** Maximum number of backends with tunnels. At the limit, a departed backend is evicted. */

@@ -30,9 +30,10 @@ final class TunnelledBackend {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
 
     /**
-     * Identifies both the direct and the tunnelled path to an endpoint.
+     * The two ways to reach an endpoint: at its real address, or through the backend's tunnel.
      *
-     * @param hostNumber see {@link ApplicationAddresses#hostNumber}
+     * @param hostNumber selects the endpoint's host at the far end of the tunnel; see {@link
+     *     ApplicationAddresses#hostNumber}
      */
     record Ways(InetSocketAddress direct, long hostNumber) {
         InetSocketAddress through(InetAddress tunnel) {
@@ -53,7 +54,10 @@ final class TunnelledBackend {
     boolean probing;
     private Optional<InetAddress> direct = Optional.empty();
 
-    /** The networks of containers that this load balancer shares with the backend. Empty unless both are on one machine. */
+    /**
+     * The backend's container networks that this load balancer can reach directly. Empty unless both run on the same
+     * machine.
+     */
     private Set<AddressRange> sharedNetworks = Set.of();
 
     private Announcement announcement;
@@ -79,9 +83,8 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether this backend belongs to the operator and runs on this host. To check the host, it is enough that
-     * the direct address is loopback. That happens only if the backend's source address and its own address are both
-     * local.
+     * Returns whether this backend belongs to the operator and runs on the load balancer's machine. A loopback address
+     * in {@code direct} proves the latter, because {@code findDirectAddress} returns one only for a local backend.
      */
     private boolean isOperatorOnThisHost() {
         return facts.claims().isOperator()
@@ -140,8 +143,8 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns the direct and the tunnelled path to an endpoint, or empty if there is nothing to choose between. The
-     * result is always empty for UDP, because a probe cannot verify a direct UDP path.
+     * Returns the direct and the tunnelled address of an endpoint, if a test connection should decide between them.
+     * Returns empty if the choice is fixed. For example, a direct UDP path cannot be tested.
      */
     private Optional<Ways> ways(Application application) {
         String own = application.host();
@@ -155,11 +158,11 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether an endpoint's address is certain to identify the same host here as on the backend. Not every
-     * address does: 172.17.0.2 is a different container on each machine.
+     * Returns whether the announced endpoint address {@code host} leads to the same place from this load balancer as
+     * from the backend. Not every address does: 172.17.0.2 is a different container on each machine.
      *
-     * <p>For a tenant, only the backend's own address is accepted. Otherwise a tenant could make the load balancer
-     * connect to arbitrary hosts.
+     * <p>For a tenant, {@code host} must equal {@code backend}, the backend's own address. Otherwise a tenant could
+     * make the load balancer connect to arbitrary hosts.
      */
     private boolean meansTheSame(InetAddress host, InetAddress backend) {
         return host.equals(backend)
@@ -215,9 +218,9 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether the backend's tunnel comes from the address chosen for direct connections, which confirms that
-     * address. It may have been learned from a load balancer in another network, and the same private address could
-     * belong to a different machine here.
+     * Returns whether the backend's tunnel connection comes from the address intended for direct connections. This
+     * proves that the address really is the backend's. Proof is needed because a load balancer in another network may
+     * have supplied the address, and a private address can belong to a different machine here.
      */
     boolean isConfirmedBy(TunnelHub.Ends tunnel) {
         return direct.filter(at -> at.isLoopbackAddress()
@@ -226,7 +229,10 @@ final class TunnelledBackend {
                 .isPresent();
     }
 
-    /** Forwards the announcement, rewriting each endpoint's address to match its selected path. */
+    /**
+     * Passes the backend's announcement on to {@code next}. Each endpoint that is not reached directly gets an address
+     * that leads through the tunnel.
+     */
     void announceTo(MembershipEvents next) {
         List<Application> applications = address.map(tunnel -> announcement.applications().stream()
                         .map(one -> !one.hasPort() || isDirect(one) ? one : through(tunnel, one))

@@ -54,7 +54,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
 
     private static final Duration TICK = Duration.ofMillis(500);
 
-    /** Number of ticks between checks of the backends while nothing is changing or failing. */
+    /** While all tunnels and endpoints are working, the backends are checked only once in this many ticks. */
     private static final int CALM_TICKS = 4;
 
     private static final Logger log = LoggerFactory.getLogger(TunnelledBackends.class);

@@ -63,8 +63,8 @@ public final class EngineClient implements AutoCloseable {
     private static final int CONNECT_MILLIS = 1_000;
 
     /**
-     * How long a probe of a published port must stay connected. The port forwarder accepts every connection, but closes
-     * it within this time if the container refuses it.
+     * How long a test connection to a published port must stay open for the container to count as listening. Connecting
+     * proves nothing, because the engine's port forwarder accepts first and hangs up if the container refuses.
      */
     private static final long FORWARDER_MILLIS = 150;
 

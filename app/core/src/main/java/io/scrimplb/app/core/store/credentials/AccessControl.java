@@ -42,8 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements a load balancer's credential operations: inviting, revoking, and rotating the secret. It also handles
- * enrollment requests and decides which saved routes and leases are still valid. Thread-safe.
+ * Controls who may join the cluster: creates invitations, issues and revokes credentials, and rotates the cluster
+ * secret. Routing also consults it, so that applications are no longer served once the credential behind them is
+ * invalid. Thread-safe.
  */
 public final class AccessControl implements Feature, ApiTokens {
     /**
@@ -57,7 +58,7 @@ public final class AccessControl implements Feature, ApiTokens {
     private static final int FORGET_SECONDS = 60;
     private static final Logger log = LoggerFactory.getLogger(AccessControl.class);
 
-    /** A request cannot be carried out. The message is one line for the operator. */
+    /** Thrown when an operation on credentials is rejected. The message is one line for the operator. */
     public static final class RefusedException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -66,7 +67,7 @@ public final class AccessControl implements Feature, ApiTokens {
         }
     }
 
-    /** The result of a change, together with its replication status. */
+    /** The result of a change, and which load balancers have saved that change. */
     public record Stored<T>(T result, Replication replication) {}
 
     /**
@@ -132,10 +133,10 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Creates the manager of console sessions.
+     * Creates the manager of web console sessions.
      *
-     * @param rules takes the id of the configuration entry that let a user log in, and returns the session lifetime, or
-     *     empty if that entry no longer exists; must not block
+     * @param rules looks up the session lifetime for a login rule, which is a configuration entry that lets users log
+     *     in. It takes the rule's id, returns empty if the rule no longer exists, and must not block
      */
     public ConsoleSessions sessions(Function<String, Optional<Duration>> rules) {
         directory.useRules(rules);
@@ -147,10 +148,11 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Returns whether a member's credential still allows its announced applications to be served. Does not block.
+     * Returns whether a member's applications may still be served, given the credential with which it joined. Does not
+     * block.
      *
-     * <p>For a member that joined with the cluster secret, the result stays true if an operator replaces that secret by
-     * hand instead of rotating it.
+     * <p>Rotating the cluster secret can invalidate a member that joined with the old secret. Replacing the secret by
+     * hand does not.
      */
     public boolean admits(MemberFacts facts) {
         CredentialRef credential = facts.credential();
@@ -262,7 +264,10 @@ public final class AccessControl implements Feature, ApiTokens {
         return identity.apiTokenKeys();
     }
 
-    /** Returns the access level of a valid token, registering the token on its first use. */
+    /**
+     * Returns what an admin API token is allowed to do, or empty if it is no longer valid. A token that is used for the
+     * first time is added to the credential table, so that operators can list it.
+     */
     @Override
     public Optional<Access> access(Signed signed) {
         if (signed.token().isOfSession()) {
@@ -307,7 +312,8 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Revokes a machine, invitation or token. If the revoked member holds the secret, the secret is rotated.
+     * Revokes a machine, invitation or token. A member that knows the cluster secret could simply rejoin, so revoking
+     * one also rotates the secret.
      *
      * @param name the name, or an id prefix of at least {@value CredentialDirectory#SHORT_ID} digits
      */

@@ -32,7 +32,7 @@ public final class ConsoleSessions {
     /** Lifetime of a session started with a link or password. */
     public static final Duration SESSION_TIME = Duration.ofDays(7);
 
-    /** Lifetime of a ticket. It is long enough to send a link to a phone or open an SSH tunnel. */
+    /** How long a single-use login link is valid. This leaves time to send it to a phone or to open an SSH tunnel. */
     static final Duration TICKET_TIME = Duration.ofMinutes(10);
 
     /**
@@ -55,7 +55,7 @@ public final class ConsoleSessions {
      */
     public record User(String name, boolean isOperator, String rule) {}
 
-    /** A ticket, or the token of a session. */
+    /** A newly issued login ticket or session token, with its expiry time. */
     public record Issued(String text, Instant expires) {}
 
     private final CredentialStore store;
@@ -76,7 +76,10 @@ public final class ConsoleSessions {
         return !access.keys().isEmpty();
     }
 
-    /** Creates a ticket. The future completes once the ticket is replicated to the other load balancers. */
+    /**
+     * Creates a ticket that lets {@code user} log in once. The future completes when the ticket has been replicated, so
+     * that it also works on the other load balancers.
+     */
     public CompletableFuture<Issued> ticket(User user) {
         return store.update(() -> {
             var ticket = new Issued(random(), store.now().plus(TICKET_TIME).truncatedTo(ChronoUnit.SECONDS));
@@ -117,9 +120,9 @@ public final class ConsoleSessions {
         String token =
                 access.keys().get(0).sign(new ApiToken(user.name(), role(user), Claims.UNLIMITED, end, random()));
         String id = access.verify(token).orElseThrow().credential().id();
-        // Check again after replication that the session is valid. If the same ticket was used on a peer at the same
-        // time, only the earlier session counts. A peer sends its own session before acknowledging ours, so the table
-        // is complete by then.
+        // The same ticket may have been used on another load balancer at the same moment, and only the earlier session
+        // counts. So check ours again after replication. Any competing session is known by then, because a peer sends
+        // its own before it acknowledges ours.
         return write(id, Kind.SESSION, user, ticket, end)
                 .thenCompose(stored -> store.worker()
                         .submit(() -> table.find(id)

@@ -52,8 +52,9 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a credential is valid. It must not be revoked, and must either be signed with an accepted secret
-     * or have been registered before its secret was rotated.
+     * Returns whether a credential is unrevoked and was signed with a secret of this cluster. If that secret has been
+     * retired, the credential must also be in the credential table, because anyone who knows the old secret could forge
+     * new ones.
      */
     boolean isValid(CredentialRef credential) {
         return !table.isRevoked(credential.id())
@@ -73,7 +74,10 @@ public final class CredentialDirectory {
         return rule.isEmpty() ? Optional.of(ConsoleSessions.SESSION_TIME) : rules.apply(rule);
     }
 
-    /** Returns whether an entry is a redeemable ticket or an active session. */
+    /**
+     * Returns whether {@code one} currently gives access to the web console, as either an unused login ticket or an
+     * active session.
+     */
     boolean isLive(IssuedCredential one) {
         return (one.kind() == Kind.SESSION
                         || (one.kind() == Kind.TICKET
@@ -92,8 +96,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns the invitations, tickets, sessions and tokens that can still be used, oldest first. An expired join token
-     * is also included if machines were enrolled with it.
+     * Returns the invitations, login tickets, sessions and tokens that still grant access, oldest first. This includes
+     * an expired join token that machines have joined with, because they keep their access.
      */
     public List<IssuedCredential> tokens() {
         Instant now = store.now();
@@ -110,8 +114,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns the credentials with which tenants can currently offer applications: tokens, unused invitations and
-     * enrolled machines.
+     * Returns the valid credentials that belong to tenants rather than to the cluster's operator. Invitations that have
+     * already been used are left out.
      */
     List<IssuedCredential> ofTenants() {
         Instant now = store.now();
@@ -243,7 +247,10 @@ public final class CredentialDirectory {
         return id;
     }
 
-    /** Returns whether a member has authenticated with an unrevoked credential under a currently accepted secret. */
+    /**
+     * Returns whether a connected member can still be trusted: its credential is not revoked, and the secret that
+     * signed it has not been retired. Always true in a cluster without a secret.
+     */
     boolean isCurrent(Member member) {
         return cluster.get()
                 .trust()
@@ -266,8 +273,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a connected member is using the given credential with a currently accepted secret. A member can
-     * stay connected after its entry in the credential table has expired, so checking the table is not enough.
+     * Returns whether a member with this credential id is connected and uses an up-to-date cluster secret. The
+     * credential table cannot answer this, because a member can stay connected after its entry has expired.
      */
     private boolean isConnected(String credential) {
         Membership joined = cluster.get();

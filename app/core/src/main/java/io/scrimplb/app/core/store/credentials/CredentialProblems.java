@@ -21,15 +21,18 @@ import java.util.stream.Collectors;
 /** Reports machines that cannot join, invited machines that remain absent, and tokens that expire soon. Thread-safe. */
 public final class CredentialProblems implements Feature {
     /**
-     * How long a machine must be absent before it is reported. This exceeds the time for a reboot. Missing applications
-     * are reported much sooner.
+     * How long a machine must be disconnected before it is reported, chosen so that a reboot raises no alarm. An outage
+     * of its applications is reported separately and much sooner.
      */
     static final Duration AWAY_AFTER = Duration.ofMinutes(2);
 
     /** The credential table rarely changes, so it is read only once per this many checks. */
     private static final int CHECKS_PER_READING = 5;
 
-    /** A short-lived token is reported only during the last fifth of its lifetime. */
+    /**
+     * A token's upcoming expiry is not reported before the last fifth of its lifetime, so that a short-lived token does
+     * not cause a warning soon after it is created.
+     */
     private static final int NEAR_PART = 5;
 
     private final CredentialDirectory directory;
@@ -42,7 +45,8 @@ public final class CredentialProblems implements Feature {
     /**
      * Creates the feature.
      *
-     * @param trust supplies the trust port; empty before startup and in a cluster without a secret
+     * @param trust supplies the cluster's authentication layer, which knows the machines that were turned away; empty
+     *     before startup and in a cluster without a secret
      */
     public CredentialProblems(CredentialDirectory directory, Supplier<Optional<TrustPort>> trust, Clock clock) {
         this.directory = directory;

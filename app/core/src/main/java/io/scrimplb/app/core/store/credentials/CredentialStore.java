@@ -69,7 +69,10 @@ public final class CredentialStore implements Feature {
         return worker.submit(task).thenCompose(result -> result);
     }
 
-    /** Applies revocations that were received outside replication. Blocks until they are in effect locally. */
+    /**
+     * Adds revoked credential ids to the local table, for revocations that did not arrive through the table's own
+     * replication. Blocks until they are in effect on this load balancer.
+     */
     public void learn(Set<String> revoked) {
         if (!revoked.isEmpty()) {
             var unused = worker.submit(() ->

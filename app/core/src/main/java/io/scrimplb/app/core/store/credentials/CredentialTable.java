@@ -50,7 +50,10 @@ final class CredentialTable {
      */
     static final Duration KEEP_SESSIONS = Duration.ofHours(1);
 
-    /** Part or all of a table, used both as a message and as the file format. */
+    /**
+     * A batch of issued credentials and revoked ids. This is the format both of messages between load balancers and of
+     * the saved file.
+     */
     record Change(
             @JsonProperty(required = true) List<IssuedCredential> issued,
             @JsonProperty(required = true) Set<String> revoked) {
@@ -171,9 +174,9 @@ final class CredentialTable {
     }
 
     /**
-     * Enforces that each invitation or login ticket is used only once, by revoking the machines and ending the sessions
-     * that came from any later use. Repeated use is possible during a network partition, when each side can accept the
-     * same invitation or ticket.
+     * Enforces that each invitation or login ticket is used only once. During a network partition, both sides can
+     * accept the same one. The first use stands; machines from later uses are revoked, and sessions from later uses are
+     * ended.
      */
     private void revokeSecondUses() {
         Set<String> used = new HashSet<>();
@@ -212,7 +215,8 @@ final class CredentialTable {
     }
 
     /**
-     * Returns whether the credential is registered, meaning that a load balancer issued it or saw it before a rotation.
+     * Returns whether the table has an entry for this credential id, or for a machine that joined with it. Only such
+     * credentials stay valid after the cluster secret is rotated.
      */
     boolean lists(String credential) {
         return find(credential).isPresent() || !machinesOf(credential).isEmpty();

@@ -22,16 +22,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles machines' requests for credentials. Runs on the store's worker.
+ * Handles enrollment, in which a machine exchanges an invitation or join token for its own credential, or renews that
+ * credential. Runs on the store's worker.
  *
- * <p>A machine proves that it owns a key, and the request is judged by that key's entry in the credential table. A
+ * <p>The machine proves that it owns a key, and that key's entry in the credential table decides what it gets. A
  * certificate alone is not trusted, because anyone who knows a retired cluster secret can forge one.
  */
 final class EnrollmentService {
-    /** Maximum number of machines enrolled per join token. Additional machines keep using the token itself. */
+    /**
+     * Maximum number of machines that can get their own credential with one join token. Further machines can still
+     * join, but only while the token itself is valid.
+     */
     static final int MAX_MACHINES_OF_TOKEN = 250;
 
-    /** Maximum number of machines enrolled across all join tokens, which leaves room for invitations. */
+    /**
+     * Maximum number of machines that can get their own credential with any join token. The other half of the
+     * credential table stays free for invitations and other entries.
+     */
     static final int MAX_TOKEN_MACHINES = CredentialTable.MAX_ENTRIES / 2;
 
     /**
@@ -50,7 +57,8 @@ final class EnrollmentService {
     /**
      * Creates the service.
      *
-     * @param secrets supplies the secrets, like {@link ClusterIdentity#secrets}
+     * @param secrets supplies the cluster's past and current secrets, with the current one last; see {@link
+     *     ClusterIdentity#secrets}
      */
     EnrollmentService(CredentialStore store, Supplier<List<ClusterSecret>> secrets, String cluster) {
         this.store = store;
@@ -161,7 +169,10 @@ final class EnrollmentService {
                 once ? Optional.empty() : Optional.of(store.now().plus(TOKEN_MACHINE_LIFE)));
     }
 
-    /** Extends a machine's expiry, but at most once a day, so that a machine cannot cause constant writes. */
+    /**
+     * Returns the machine's entry with a later expiry time. An entry is extended at most once a day, so that repeated
+     * requests cannot cause constant disk writes.
+     */
     private IssuedCredential renew(IssuedCredential machine) {
         Instant end = store.now().plus(TOKEN_MACHINE_LIFE);
         return machine.isExpired(end.minus(Duration.ofDays(1))) ? machine.until(end) : machine;

@@ -13,16 +13,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An entry in the credential table.
+ * The cluster's record of an invitation, token, machine or console session. It contains no secrets.
  *
- * @param id the id of the credential's key, or of the text of an API token
+ * @param id derived from the credential's key, or from the text of an API token
  * @param name a display name, which may be empty and need not be unique
  * @param role {@value #BACKEND}, {@value #LOAD_BALANCER}, or the role of an API token
- * @param authority the fingerprint of the secret under which the credential was issued
- * @param parent the id of the invitation or token with which a machine enrolled, or of the ticket that started a
- *     session; otherwise empty
+ * @param authority the fingerprint of the cluster secret under which the credential was issued
+ * @param parent the id of the invitation, join token or login ticket that was exchanged for this credential; empty if
+ *     none was
  * @param expires the expiry time, if any
- * @param rule the rule of a ticket or session (see {@link ConsoleSessions.User}); otherwise empty
+ * @param rule the configuration entry that let a console user log in (see {@link ConsoleSessions.User}); otherwise
+ *     empty
  */
 public record IssuedCredential(
         String id,
@@ -39,8 +40,9 @@ public record IssuedCredential(
     public static final String LOAD_BALANCER = "lb";
 
     /**
-     * Decides between two entries with the same id; the greater wins. It prefers a later expiry, then an ended session,
-     * then the earlier creation time.
+     * Decides which copy of an entry to keep when load balancers have different ones; the greater wins. The later
+     * expiry wins first, so that renewals spread. Next, an ended session beats an active one, and then the older copy
+     * wins.
      */
     static final Comparator<IssuedCredential> PRECEDENCE = Comparator.comparing(
                     (IssuedCredential one) -> one.expires().orElse(Instant.MAX))
@@ -49,18 +51,21 @@ public record IssuedCredential(
             .thenComparing(IssuedCredential::name);
 
     public enum Kind {
-        /** Lets one machine enroll. */
+        /** Lets one machine join the cluster and get its own credential. */
         INVITATION,
-        /** Lets any number of backends join and enroll. */
+        /** Lets any number of backends join the cluster and ask for their own credentials. */
         JOIN_TOKEN,
         API_TOKEN,
         /** An invited backend, or any load balancer. */
         MACHINE,
-        /** A backend that has enrolled with a join token. It is revoked with that token, and expires unless it renews. */
+        /**
+         * A backend that got its credential with a join token. The credential expires unless the backend renews it, and
+         * revoking the token revokes it too.
+         */
         TOKEN_MACHINE,
         /**
-         * A backend process that holds the cluster secret. After a rotation, it has a short time to fetch the new
-         * secret.
+         * A short-lived permission to fetch the new cluster secret after a rotation. It is given to backend processes
+         * that were connected with the old secret.
          */
         PROCESS,
         /** A single-use ticket that starts a console session. */
@@ -83,7 +88,7 @@ public record IssuedCredential(
         expires = expires.map(end -> end.truncatedTo(ChronoUnit.SECONDS));
     }
 
-    /** Creates a credential without a {@code rule}. Only console tickets and sessions need a rule. */
+    /** Creates a credential that is not for a console login, and therefore has no {@code rule}. */
     public IssuedCredential(
             String id,
             Kind kind,
@@ -111,7 +116,10 @@ public record IssuedCredential(
         return role == Role.BACKEND ? BACKEND : LOAD_BALANCER;
     }
 
-    /** Returns the id that appears in the certificate and is used for revocation. */
+    /**
+     * Returns the id by which this credential is revoked, which is also the id in its certificate. For a machine that
+     * joined with a join token, this is the token's id.
+     */
     public String credential() {
         return kind == Kind.TOKEN_MACHINE ? parent : id;
     }

@@ -30,7 +30,9 @@ public record MemberListing(
                         .isPresent();
     }
 
-    /** Returns whether this member holds the secret, in which case only a rotation can lock it out. */
+    /**
+     * Returns whether this member knows the cluster secret. If so, it can be locked out only by rotating that secret.
+     */
     boolean holdsSecret() {
         return claims.unlimited();
     }

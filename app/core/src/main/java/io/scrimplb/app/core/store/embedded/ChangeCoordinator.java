@@ -111,7 +111,8 @@ final class ChangeCoordinator {
         private @Nullable Revision proposed;
 
         /**
-         * The coordinators that may have accepted this edit. Each was sent a proposed revision and has not rejected it.
+         * The ids of the load balancers that were asked to commit this edit and have not answered. Any of them may have
+         * saved it.
          */
         private final Set<String> inDoubt = new HashSet<>();
 
@@ -122,7 +123,7 @@ final class ChangeCoordinator {
         }
     }
 
-    /** A revision that is being replicated to the peers. */
+    /** Sends one committed revision to all other load balancers and collects their acknowledgements. */
     private final class Round {
         private final Set<String> waiting = new LinkedHashSet<>(peers.otherIds());
         private final Set<String> stored = new HashSet<>();
@@ -207,7 +208,10 @@ final class ChangeCoordinator {
         propose(request);
     }
 
-    /** Retries the edits that are waiting for this load balancer to catch up. */
+    /**
+     * Retries the edits that were postponed while this load balancer was still fetching the latest documents from its
+     * peers.
+     */
     void resumeWaiting() {
         for (Request request : List.copyOf(requests)) {
             if (request.proposed == null) {
@@ -217,8 +221,8 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the id of the coordinator, which is the oldest load balancer that takes part in replicating the
-     * documents. Returns empty if this load balancer is the coordinator.
+     * Returns the id of the load balancer that commits all edits, or empty if it is this one. The oldest load balancer
+     * has that job, skipping any that do not answer replication requests.
      */
     private Optional<String> coordinator() {
         return peers.view()
@@ -232,8 +236,8 @@ final class ChangeCoordinator {
     private void propose(Request request) {
         long millisLeft = request.deadline - worker.millis();
         if (millisLeft > 0 && request.proposed == null && !(peers.view().isPresent() && caughtUp.getAsBoolean())) {
-            // Postpone the edit until this load balancer has caught up with its peers. Otherwise If-Match could be
-            // checked against an outdated revision.
+            // Postpone the edit until the latest documents have been fetched from the peers. Otherwise the revision
+            // that the client expects (If-Match) could be compared with an outdated one.
             return;
         }
         Optional<String> coordinator = millisLeft > 0 ? coordinator() : Optional.empty();
@@ -350,8 +354,8 @@ final class ChangeCoordinator {
             table.append(revision);
             onChange.run();
         } else if (!table.knows(revision)) {
-            // The revision does not build on the local history, so fetch the peers' histories first. Leave the request
-            // unanswered; the sender will repeat it.
+            // This load balancer lacks the history that leads to this revision, so fetch it from the peers first. Do
+            // not answer yet; the sender will repeat its request.
             replicated.compareNow();
             return Peers.noAnswer();
         }

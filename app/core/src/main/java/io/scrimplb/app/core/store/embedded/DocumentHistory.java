@@ -26,18 +26,18 @@ import java.util.TreeSet;
  * {@link DocumentMerge} adds a revision that replaces both current revisions.
  */
 final class DocumentHistory {
-    /** Maximum number of replaced revisions that are kept. */
+    /** Maximum number of past revisions kept per document. */
     static final int MAX_REVISIONS = 100;
 
     /**
-     * Maximum total content length of the replaced revisions that are kept. This fits two documents of the maximum
-     * size.
+     * Maximum total length of the past revisions kept per document. It is enough for two revisions of the largest
+     * allowed size.
      */
     static final int MAX_CHARS = 2 * DocumentContent.MAX_CHARS;
 
     /**
-     * Maximum number of discarded revisions whose ids are remembered. If a load balancer misses more changes to a
-     * document than this, its outdated revision is no longer recognised as replaced and shows up as a conflict.
+     * How many ids to remember of revisions that were dropped from the history. The ids show that a returning load
+     * balancer's revision is merely old. If it has missed even more changes, its revision shows up as a conflict.
      */
     static final int MAX_FORGOTTEN = 1_000;
 
@@ -51,7 +51,7 @@ final class DocumentHistory {
     private final DocumentKey key;
     /** The retained revisions by id, newest first. */
     private final Map<String, Revision> revisions;
-    /** The ids of all revisions known to have a successor, oldest first. */
+    /** The ids of all revisions that a later revision has replaced, oldest first. */
     private final Set<String> replaced;
 
     private final Document document;
@@ -72,10 +72,10 @@ final class DocumentHistory {
     }
 
     /**
-     * Creates a history.
+     * Creates a history from the revisions in {@code all}.
      *
-     * @param replaced the ids of discarded revisions that have a successor
-     * @return the history, or empty if it would have no head
+     * @param replaced the ids of revisions known to have been replaced, which need not be in {@code all}
+     * @return the history, or empty if no revision is left to be the current one
      */
     static Optional<DocumentHistory> of(DocumentKey key, Collection<Revision> all, Collection<String> replaced) {
         Map<String, Revision> byId = new LinkedHashMap<>();
@@ -186,11 +186,10 @@ final class DocumentHistory {
     }
 
     /**
-     * Returns whether the given revision is the current one, or led to the current one through plain edits without any
-     * merge.
+     * Returns whether revision {@code id} is current, or was followed only by ordinary edits and no merge.
      *
-     * <p>This can be true for at most one of two concurrent revisions. Load balancers confirm a revision as saved only
-     * if it is true, so two concurrent revisions cannot both be confirmed by a majority.
+     * <p>A load balancer confirms a revision as saved only if this is true. It cannot be true of two concurrent
+     * revisions, so at most one of them is confirmed by a majority.
      */
     boolean isUncontested(String id) {
         Optional<Revision> step = Optional.of(current());
@@ -202,7 +201,10 @@ final class DocumentHistory {
         return step.isPresent();
     }
 
-    /** Returns the revision with the given id if it is the current revision or a conflict. */
+    /**
+     * Returns revision {@code id} if nothing has replaced it yet, which means that it is either current or an
+     * unresolved conflict.
+     */
     Optional<Revision> head(String id) {
         return revision(id).filter(revision -> !replaced.contains(id));
     }

@@ -22,9 +22,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Performs a three-way merge by key of two diverged histories of a document. A key is an object member at any depth,
- * and a list is treated as a single value. A key written by only one side takes that side's value. If both sides wrote
- * different values, the later write wins and the earlier write becomes a conflict.
+ * Merges two histories of a document that was edited independently on two load balancers, for example during a network
+ * partition.
+ *
+ * <p>This is a three-way merge of each JSON key, at any depth; a list counts as one value. If only one side wrote a
+ * key, its value is used. If both wrote different values, the later write wins and the earlier one is kept as a
+ * conflict.
  *
  * <p>The result depends only on the two histories, so load balancers that merge concurrently produce identical
  * revisions.
@@ -47,10 +50,10 @@ final class DocumentMerge {
     }
 
     /**
-     * Merges two histories.
+     * Merges a peer's history of a document, {@code other}, into the local history, {@code own}.
      *
-     * @param valid tests whether a merged revision is acceptable. If it is not, the later side wins entirely and the
-     *     other side becomes a conflict
+     * @param valid tests the result of combining concurrent edits. If the test fails, the newer document is used whole
+     *     and the older one is kept as a conflict
      * @return the merged history, or {@code own} itself if {@code other} contains nothing new
      */
     static DocumentHistory of(DocumentHistory own, DocumentHistory other, Predicate<Revision> valid) {
@@ -125,16 +128,19 @@ final class DocumentMerge {
         }
         boolean oneWins = Revision.PRECEDENCE.compare(oneWriter.get(), otherWriter.get()) > 0;
         Revision loser = oneWins ? otherWriter.get() : oneWriter.get();
-        // Record the conflict under the revision that wrote the losing value, which is the same in whatever order
-        // histories are merged. That revision may not hold the whole value, if several edits built up an object. In
-        // that case, use the losing side's current revision.
+        // Attribute the conflict to the revision that wrote the losing value, so that the result does not depend on the
+        // order of merges. If several edits built up that value, the revision may hold only part of it. Then use the
+        // losing side's current revision instead.
         boolean hasValue = json(loser).at(key).equals(oneWins ? other : one);
         lost.computeIfAbsent(hasValue ? loser : (oneWins ? second : first).current, any -> new ArrayList<>())
                 .add(key);
         return oneWins ? one : other;
     }
 
-    /** Returns a conflict as shown to operators, with its losing values applied on top of the current content. */
+    /**
+     * Returns {@code conflict} with the content that the document would have if it had won: the content of {@code
+     * current}, with the overridden values put back. Operators see conflicts in this form.
+     */
     static Revision onTopOf(Revision current, Revision conflict) {
         if (conflict.provenance().kind() != Provenance.Kind.CONFLICT) {
             return conflict;
@@ -156,8 +162,8 @@ final class DocumentMerge {
     }
 
     /**
-     * Copies the value at a key from the source into the target. If the target lacks an enclosing object, the source's
-     * whole object is copied.
+     * Copies the value at {@code key} from {@code source} into {@code target}, and returns the result. If the key is
+     * {@code /a/b} and the target has no object {@code /a}, all of {@code /a} is copied.
      */
     private static JsonNode with(JsonNode target, JsonPointer key, JsonNode source) {
         if (key.matches() || !(target instanceof ObjectNode object)) {
@@ -168,7 +174,10 @@ final class DocumentMerge {
         return object;
     }
 
-    /** Returns the keys, given as JSON pointers, whose values are equal in both contents. */
+    /**
+     * Returns those {@code keys} that have the same value in the documents {@code before} and {@code after}. The keys
+     * are JSON pointers.
+     */
     static List<String> unchanged(List<String> keys, Optional<String> before, Optional<String> after) {
         JsonNode one = json(before);
         JsonNode other = json(after);
@@ -206,7 +215,7 @@ final class DocumentMerge {
         return json.isMissingNode() ? Optional.empty() : Optional.of(json.toString());
     }
 
-    /** The writes in one history that are unknown to the other history. */
+    /** One of the two histories being merged, reduced to the changes that the other has not seen. */
     private static final class Side {
         private final Revision current;
 
@@ -240,10 +249,10 @@ final class DocumentMerge {
         }
 
         /**
-         * Estimates which keys a revision wrote, for a revision whose parent is no longer stored.
+         * Estimates which keys {@code revision} changed when its predecessor is no longer available for comparison.
          *
-         * <p>The revision is compared with the latest revision that both histories share. If there is none, it is
-         * assumed to have written every key, because a false conflict is better than a lost change.
+         * <p>It is compared with the latest revision that both histories share instead. If there is none, it is assumed
+         * to have changed every key, because a false conflict is better than a lost change.
          */
         private void bridgeGap(Revision revision, DocumentHistory own, DocumentHistory other) {
             Stream.concat(own.revisions().stream(), other.revisions().stream())
@@ -278,7 +287,10 @@ final class DocumentMerge {
             }
         }
 
-        /** Returns the latest revision that wrote the key, one of its descendants or one of its ancestors. */
+        /**
+         * Returns the latest revision that affected the value at {@code key}. For {@code /a/b}, writes to {@code /a}
+         * and {@code /a/b/c} count too.
+         */
         Optional<Revision> lastWriter(String key) {
             // This range selects all keys that start with key + "/", because '0' is the character after '/'.
             List<Revision> all =

@@ -194,16 +194,16 @@ final class DocumentTable {
     }
 
     /**
-     * Adds a revision that a peer has committed and that {@link #follows} the current revision. It takes effect in the
-     * same way as {@link #merge}.
+     * Adds a revision that another load balancer has already committed. The caller must first check {@link #follows}.
+     * As with {@link #merge}, the change shows in {@code current()} only after the next refresh.
      */
     void append(Revision revision) {
         use(extended(revision));
     }
 
     /**
-     * Checks whether this load balancer can confirm a known revision as saved. Returns empty if it can, and the reason
-     * otherwise.
+     * Returns why this load balancer cannot confirm {@code revision} as saved: either the disk write failed, or the
+     * revision was merged with a concurrent change. Returns empty if it can confirm it.
      */
     Optional<String> objection(Revision revision) {
         boolean uncontested = history(revision.key())
@@ -221,8 +221,8 @@ final class DocumentTable {
     }
 
     /**
-     * Returns whether a revision directly follows the document's current revision. The current revision must be one of
-     * its parents. Any other parents must be revisions that conflict with the current revision.
+     * Returns whether {@code revision} can be added without a merge, because it is based directly on the document's
+     * current revision. Any further parents must be open conflicts, which it resolves.
      */
     boolean follows(Revision revision) {
         List<String> parents = revision.parents();

@@ -17,7 +17,10 @@ public final class EmbeddedFiles implements AutoCloseable {
     /** Maximum number of documents in the embedded store, excluding deleted documents. */
     public static final int MAX_DOCUMENTS = DocumentTable.MAX_DOCUMENTS;
 
-    /** Maximum number of revisions per document that the embedded store retains or remembers by id. */
+    /**
+     * How many revisions of a document the embedded store can recognize. It keeps the newest in full, and only the ids
+     * of the rest.
+     */
     public static final int MAX_REMEMBERED = 1 + DocumentHistory.MAX_REVISIONS + DocumentHistory.MAX_FORGOTTEN;
 
     private final StateDirectory directory;

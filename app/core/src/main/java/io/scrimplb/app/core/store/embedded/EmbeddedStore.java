@@ -209,8 +209,8 @@ public final class EmbeddedStore implements ConfigStore {
     }
 
     /**
-     * Sends the current configuration to the listeners, and then runs {@code completion}, which reports the result of a
-     * save. By the time a save returns, the listeners have therefore seen the change.
+     * Notifies the listeners and then runs {@code completion}, which wakes the caller of {@code save}. This order
+     * ensures that the listeners have seen a change by the time {@code save} returns.
      */
     private void answer(Runnable completion) {
         try {
@@ -242,8 +242,8 @@ public final class EmbeddedStore implements ConfigStore {
 
     @Override
     public boolean isCaughtUp() {
-        // Return false if the process has just resumed from a pause and may have missed changes. The store's thread may
-        // not have cleared caughtUp yet.
+        // A process that was frozen, for example in a suspended VM, may have missed changes. Check for that here,
+        // because the store's thread may not have cleared caughtUp yet.
         return !pauses.isStale() && caughtUp;
     }
 

@@ -87,7 +87,8 @@ final class RevisionCodec {
     static String write(DocumentHistory history) {
         List<Revision> revisions = history.revisions();
         StringBuilder text = new StringBuilder();
-        // Omit the ids that already appear as the parent of another revision.
+        // The first line lists the ids of replaced revisions. Leave out those that a stored revision names as its
+        // parent, because the reader can infer them.
         Set<String> parents = new HashSet<>();
         revisions.forEach(revision -> parents.addAll(revision.parents()));
         List<String> forgotten =

@@ -34,14 +34,14 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
             .withTimeout(Duration.ofSeconds(10));
 
     /**
-     * If a newly joined peer supplies at least this many new or changed documents, this load balancer considers its own
-     * configuration outdated. It then reports itself as not ready until it has fetched the rest.
+     * After receiving this many changed documents from a peer that has just joined, this load balancer assumes that its
+     * own configuration is badly out of date. It reports itself as not ready until it has fetched the rest.
      */
     static final int FAR_BEHIND = 16;
 
     /**
-     * How long to wait at startup for a cluster view or a majority of the known load balancers. Load balancers that
-     * start together find each other within this time.
+     * How long a starting load balancer waits to find a majority of the known load balancers before it relies on its
+     * own copy of the configuration. Load balancers that start together find each other within this time.
      */
     static final long MEETING_MILLIS = 3_000;
 

@@ -20,10 +20,11 @@ public interface Actuator {
     void add(MachineOrder order) throws IOException;
 
     /**
-     * Removes the named machine. Must succeed if the machine does not exist, because this method is called at least
-     * twice.
+     * Removes the named machine. Must succeed if the machine does not exist, because the orchestrator repeats every
+     * removal as a precaution.
      *
-     * @param term a fencing token that increases with each new master orchestrator
+     * @param term a number that increases with each new master orchestrator, so that the provider can reject late calls
+     *     from a former master
      */
     void remove(String name, long term) throws IOException;
 

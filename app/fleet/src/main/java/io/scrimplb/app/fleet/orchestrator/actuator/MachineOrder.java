@@ -13,11 +13,12 @@ import java.util.stream.Collectors;
 /**
  * The information needed to create a machine and join it to the cluster.
  *
- * @param name a name from {@link #newName}, which the member must use as its host name
- * @param term the master's fencing term
- * @param seeds load balancer addresses, including ports
+ * @param name a name from {@link #newName}, which the machine must use as its host name
+ * @param term a number that increases with each new master orchestrator, so that the provider can reject late orders
+ *     from a former master
+ * @param seeds the addresses and ports of load balancers through which to join
  * @param credential a join token for a backend or an invitation for a load balancer; empty if the cluster has no secret
- * @param start the operator's shell commands that start the member
+ * @param start the operator's shell commands that start Scrimp on the machine
  */
 public record MachineOrder(String name, long term, List<String> seeds, Optional<String> credential, String start) {
     private static final Pattern NAME = Pattern.compile("scrimp-(lb|backend)-[0-9a-f]{12}");

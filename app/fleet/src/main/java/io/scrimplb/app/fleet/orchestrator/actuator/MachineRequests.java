@@ -34,8 +34,8 @@ final class MachineRequests {
             }
             throw e;
         } catch (IOException e) {
-            // Report a failure to connect as a rejected order. The provider cannot have seen an earlier attempt,
-            // because the JDK's HTTP client never retries a POST.
+            // If connecting failed, the request never reached the provider, so it is certain that no machine was
+            // created. This relies on the JDK's HTTP client never retrying a POST.
             Throwable cause = e.getCause();
             boolean unsent = cause instanceof ConnectException
                     || cause instanceof HttpConnectTimeoutException
@@ -44,7 +44,11 @@ final class MachineRequests {
         }
     }
 
-    /** @param machine an entry from the provider's machine list; the machine may no longer exist */
+    /**
+     * Asks the provider to delete a machine. Succeeds if the machine is already gone.
+     *
+     * @param machine an entry from the provider's list of machines
+     */
     static void delete(JsonApi api, String collection, JsonNode machine) throws IOException {
         if (!machine.path("id").isIntegralNumber()) {
             throw new IOException("a machine in " + collection + " has no id; check the url");

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the TLS certificates that load balancers present to clients. Each orchestrator checks its own share of the
- * load balancers. It asks each one for its host names, and then connects once per name. Not thread-safe.
+ * Checks the TLS certificates that load balancers present to clients. It asks a load balancer which host names it
+ * serves, and then makes one TLS connection per name. If there are several orchestrators, they divide the load
+ * balancers among themselves. Not thread-safe.
  */
 final class CertificateMonitor {
     static final long PERIOD_MILLIS = 60_000;
@@ -40,7 +41,7 @@ final class CertificateMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(CertificateMonitor.class);
 
-    /** Maximum number of faults listed in one message. */
+    /** Maximum number of invalid certificates listed in the warning about one load balancer. */
     private static final int MAX_LISTED = 3;
 
     /** Fetches the certificate that a server presents for a host name. Blocks. */
@@ -155,7 +156,10 @@ final class CertificateMonitor {
                 : Optional.of("The certificate is for other names.");
     }
 
-    /** Returns one problem for each load balancer that presented an invalid certificate in its latest scan. */
+    /**
+     * Returns one problem for each load balancer that was found to present an invalid certificate. The problem stays
+     * until a complete scan finds nothing wrong; a scan in which a connection failed does not clear it.
+     */
     List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
         for (Target target : targets.values()) {

@@ -57,8 +57,11 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
     }
 
     /**
-     * If this member is the master, writes any proposed ledger and acquires or renews the lease. Blocks. Must be called
-     * at each heartbeat, from a single thread.
+     * Acquires or renews the database lease, which gives one orchestrator the right to add and remove machines. Any
+     * ledger passed to {@code propose} is written first. Blocks. Must be called at each heartbeat, from a single
+     * thread.
+     *
+     * @param master whether this orchestrator is the master; if not, the database is not contacted
      */
     void renew(boolean master) {
         Optional<Ledger> writing;

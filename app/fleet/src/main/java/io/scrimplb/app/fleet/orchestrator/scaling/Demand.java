@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The scaling action that a group's limits and rules currently call for.
+ * Says whether a group of machines should grow, shrink or stay as it is, judging by its size limits and scaling rules.
  *
  * @param reason a human-readable explanation
  */
@@ -25,7 +25,11 @@ record Demand(Kind kind, String reason) {
         UNKNOWN
     }
 
-    /** @param present the group's members, excluding members that are being removed */
+    /**
+     * Decides whether {@code group} needs more or fewer machines under the current load.
+     *
+     * @param present the group's members, excluding those that are being removed
+     */
     static Demand of(Group group, List<Member> present, LoadSnapshot snapshot) {
         if (present.size() < group.min()) {
             return new Demand(Kind.REPLACE, "the machine count is " + present.size() + ", and min is " + group.min());

@@ -14,15 +14,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The orchestrator's persistent state, which is passed from one master to the next. Only machines listed here are ever
- * removed.
+ * The persistent list of the machines that the orchestrator has ordered. Each master orchestrator takes it over from
+ * the previous one. Only machines listed here are ever removed.
  *
  * <p>The ledger has no timestamps, because the masters' clocks may differ. A new master restarts all timers instead.
  *
- * @param machines the ordered machines that are still tracked, oldest first. Required in JSON, so that a damaged ledger
- *     is not mistaken for an empty one
+ * @param machines the machines, oldest first. Required in JSON, so that a damaged ledger is not mistaken for an empty
+ *     one
  * @param failures the number of consecutive failed orders per group
- * @param balancers the load balancers known to the master, as {@code name@address}
+ * @param balancers all known load balancers, as {@code name@address}. The master uses them to tell whether it can reach
+ *     a majority
  */
 record Ledger(
         @JsonUnwrapped Version version,
@@ -39,7 +40,12 @@ record Ledger(
 
     static final int MAX_BALANCERS = 200;
 
-    /** @param term the term of the master that wrote this version */
+    /**
+     * The version of a ledger. Versions are compared by term first, and then by serial.
+     *
+     * @param term increases whenever a new master orchestrator takes over
+     * @param serial increases with each write
+     */
     record Version(
             @JsonInclude(NON_DEFAULT) long term,
             @JsonInclude(NON_DEFAULT) long serial) {
@@ -66,7 +72,7 @@ record Ledger(
         RUNNING,
         /** The machine receives no new clients. */
         DRAINING,
-        /** The member on the machine is being told to stop. */
+        /** The Scrimp process on the machine is being told to shut down. */
         STOPPING,
         /** The removal request is retried until the provider confirms it. */
         REMOVING,

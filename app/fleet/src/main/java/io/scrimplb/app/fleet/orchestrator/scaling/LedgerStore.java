@@ -10,8 +10,11 @@ import java.util.Optional;
  */
 interface LedgerStore {
     /**
-     * Returns the ledger, provided that this process may change it and that the last {@code propose} call has been
-     * stored durably. The ledger's version contains a term number, which is the fencing token for provider calls.
+     * Returns the list of ordered machines if this orchestrator may act on it now. Returns empty if it has no right to
+     * change the list, or if a change passed to {@code propose} is not yet stored durably.
+     *
+     * <p>Pass the term of the ledger's version along with provider calls, so that a provider can reject late calls from
+     * a former master.
      */
     Optional<Ledger> held();
 

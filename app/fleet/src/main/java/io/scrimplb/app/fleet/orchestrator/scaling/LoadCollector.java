@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Polls the load of the members assigned to this orchestrator and reports it to the master. On the master, it also
- * collects all reports. Not thread-safe.
+ * Gathers the load measurements on which scaling decisions are based. Each orchestrator polls some of the cluster's
+ * members and forwards the results to the master orchestrator, which keeps them all. Not thread-safe.
  */
 final class LoadCollector {
 
@@ -75,8 +75,8 @@ final class LoadCollector {
     }
 
     /**
-     * Forwards new reports to the master. If there is no master, they are dropped because they would be stale by the
-     * time a master is chosen.
+     * Forwards newly collected load reports to the master orchestrator. If there is no master, they are dropped,
+     * because they would be stale by the time one is chosen.
      */
     void report(Optional<String> master, String self, long now) {
         Map<String, LoadReport> reports = Map.copyOf(unreported);
@@ -95,8 +95,8 @@ final class LoadCollector {
     }
 
     /**
-     * Determines which backends offer the scaled applications and whether they are healthy. Every load balancer has
-     * this information locally.
+     * Looks up which backends run each autoscaled application, and whether they can serve requests. This needs no
+     * messages, because every load balancer already knows.
      */
     void refreshOffers() {
         if (applications.isEmpty()) {

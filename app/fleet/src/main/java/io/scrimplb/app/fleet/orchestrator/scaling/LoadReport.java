@@ -18,7 +18,11 @@ record LoadReport(boolean capacity, boolean ready, Map<String, Double> figures) 
         figures.values().removeIf(value -> !Double.isFinite(value) || value < 0);
     }
 
-    /** @param application the application name, or empty for a measurement of the whole member */
+    /**
+     * Returns the key of a measurement in {@code figures}, such as {@code blog/requests}.
+     *
+     * @param application the application name, or empty for a measurement of the whole machine
+     */
     static String key(String application, Metric metric) {
         return application + "/" + metric.label();
     }

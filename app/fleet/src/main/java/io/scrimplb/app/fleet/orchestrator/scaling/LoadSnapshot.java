@@ -15,9 +15,9 @@ import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
 /**
- * The master's snapshot of the members and their load.
+ * What the master orchestrator knows about the cluster's load when it makes a scaling decision.
  *
- * @param members the cluster members that are not suspected
+ * @param members the cluster's members, except those suspected of having failed
  * @param reports recent load reports, keyed by member ID
  * @param offers for each application, the IDs of its backends and whether they can serve requests
  * @param answers recent Prometheus results, keyed by query
@@ -28,7 +28,7 @@ record LoadSnapshot(
         Map<String, Map<String, Boolean>> offers,
         Map<String, Double> answers) {
 
-    /** Returns the load balancer names in the format used by the {@link Ledger}. */
+    /** Returns the reachable load balancers as {@code name@address}, which is how the {@link Ledger} lists them. */
     Set<String> balancers() {
         return loadBalancers()
                 .map(member -> member.name() + "@" + AddressText.of(member.address()))
@@ -69,14 +69,16 @@ record LoadSnapshot(
     }
 
     /**
-     * @param number the aggregated value. Missing measurements count as 0, so that they never cause a machine to be
-     *     ordered
+     * A measurement for a whole group of machines, such as their average CPU usage.
+     *
+     * @param number the value. Missing measurements count as 0, so that they never cause a machine to be ordered
      * @param complete whether all members have reported a measurement
      */
     record Value(double number, boolean complete) {}
 
     /**
-     * Returns the current value for a rule, or empty if there is no data.
+     * Returns the measurement to compare with the thresholds of {@code rule}, such as the group's average CPU usage.
+     * Returns empty if there is no data.
      *
      * @param serving the group's members that are serving clients
      */

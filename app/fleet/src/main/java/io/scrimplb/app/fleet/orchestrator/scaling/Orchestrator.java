@@ -31,9 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs an orchestrator as master or worker, connecting the decision logic to the clock, messaging, disk and threads.
- * All decisions are made on one thread. Database access, Prometheus queries, provider calls and certificate checks use
- * separate threads, so that they cannot delay heartbeats. Thread-safe.
+ * Adds and removes machines according to their load. Several load balancers can run an orchestrator. All of them are
+ * <em>workers</em>, which collect measurements, and one is also the <em>master</em>, which makes the scaling decisions.
+ * Thread-safe.
+ *
+ * <p>All decisions are made on one thread. Database access, Prometheus queries, provider calls and certificate checks
+ * use separate threads, so that they cannot delay heartbeats.
  */
 public final class Orchestrator implements AutoCloseable {
 
@@ -44,8 +47,8 @@ public final class Orchestrator implements AutoCloseable {
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
     /**
-     * Duration of the DNS exclusion for a retiring load balancer. It is renewed every second, and is long enough to
-     * survive a change of master.
+     * How long the name servers are asked to omit a load balancer that is being removed. The master orchestrator
+     * repeats the request every second. If the master fails, this is long enough for another one to take over.
      */
     private static final Duration OUT_OF_DNS = Duration.ofMinutes(1);
 
@@ -57,7 +60,7 @@ public final class Orchestrator implements AutoCloseable {
     private final String self;
     private final OrchestratorRoles roles = new OrchestratorRoles(now());
 
-    /** The file-based ledger store. Exactly one of {@code local} and {@code database} is present. */
+    /** Stores the list of ordered machines in a file. Empty if {@code database} stores the list instead. */
     private final Optional<PrimaryLedgerStore> local;
 
     private final Optional<DatabaseLedgerStore> database;
@@ -183,8 +186,8 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     /**
-     * Gives up the master and worker roles, so that this member stops renewing the database lease and reporting itself
-     * as master.
+     * Makes this orchestrator inactive, for example because it has left the cluster. If it was the master, it stops
+     * renewing its database lease, so that another orchestrator can take over.
      */
     private void withdraw() {
         master = false;
@@ -208,7 +211,12 @@ public final class Orchestrator implements AutoCloseable {
         }
     }
 
-    /** @param fresh whether this member has just become the master */
+    /**
+     * Does the master orchestrator's periodic work, which is to make scaling decisions and carry them out.
+     *
+     * @param round true once per second, when the less frequent tasks are due
+     * @param fresh whether this orchestrator has just become the master
+     */
     private void lead(ClusterView view, boolean round, boolean fresh, long now) {
         if (fresh) {
             emit(new ClusterEvent(

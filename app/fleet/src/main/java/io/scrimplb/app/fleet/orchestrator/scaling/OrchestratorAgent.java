@@ -88,7 +88,8 @@ public final class OrchestratorAgent {
     }
 
     /**
-     * Stops sending requests to the listed backends, and shuts down this process if it is listed itself. Only machines
+     * Takes the members in {@code ids} out of service, because their machines are about to be removed. A listed backend
+     * gets no more requests from this load balancer. If this load balancer is listed, it shuts down. Only machines
      * created by the orchestrator are affected.
      */
     synchronized void retire(List<String> ids) {

@@ -11,9 +11,10 @@ import java.util.stream.Collectors;
 /**
  * A snapshot of an orchestrator's metrics.
  *
- * @param term the fencing term passed to actuators; 0 unless this is a master that has acted
+ * @param term a number that increases with each new master orchestrator; 0 unless this is the master and it has started
+ *     scaling
  * @param groups machine counts keyed by group name; empty unless this is the master
- * @param decisions the number of reported decisions, keyed by event kind
+ * @param decisions the number of scaling decisions of each kind, such as {@code machine-ordered}
  */
 public record OrchestratorFigures(
         boolean master, long term, Map<String, Machines> groups, Map<String, Long> decisions) {
@@ -32,7 +33,11 @@ public record OrchestratorFigures(
             "scrimp_orchestrator_machines_present",
             "Machines of a group that are in the cluster and not being removed. Only on the master.");
 
-    /** @param present the number of machines, excluding machines that are being removed */
+    /**
+     * The desired and the actual size of a group of machines.
+     *
+     * @param present the actual size, excluding machines that are being removed
+     */
     public record Machines(int wanted, int present) {}
 
     /**

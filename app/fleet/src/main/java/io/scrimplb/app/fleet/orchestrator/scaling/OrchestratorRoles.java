@@ -11,9 +11,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Derives the master and the workers from the cluster view. The workers are the load balancers that send orchestrator
- * heartbeats, and the master is the oldest worker with the highest {@link Rank}. During a partition, each side has a
- * master, and a {@link LedgerStore} decides whether it may act. Not thread-safe.
+ * Elects the <em>master</em>, the orchestrator that makes the scaling decisions. Every orchestrator that is sending
+ * heartbeats is a <em>worker</em>. The worker with the highest {@link Rank} becomes the master, and the oldest wins a
+ * tie. Not thread-safe.
+ *
+ * <p>During a network partition, each side elects its own master. The {@link LedgerStore} decides which of them may add
+ * and remove machines.
  */
 final class OrchestratorRoles {
     static final long BEAT_MILLIS = 250;
@@ -58,7 +61,10 @@ final class OrchestratorRoles {
         heard.put(from, new Heard(rank, now));
     }
 
-    /** Recomputes the master and the workers. Call this before each round of heartbeats. */
+    /**
+     * Works out which orchestrators are alive and which of them is the master. Call this each time before sending
+     * heartbeats.
+     */
     void tick(PeerView view, Rank own, long now) {
         if (now - ticked > SILENCE_MILLIS || !others.containsAll(view.otherIds())) {
             listenUntil = now + SILENCE_MILLIS;
@@ -85,8 +91,8 @@ final class OrchestratorRoles {
     }
 
     /**
-     * Returns whether all orchestrators have had time to send a heartbeat. This is briefly false after startup, after a
-     * pause and when a load balancer joins.
+     * Returns whether this orchestrator has listened long enough to have heard a heartbeat from every other one. The
+     * listening period starts over at startup, after this process was suspended, and when a load balancer joins.
      */
     boolean isSettled() {
         return ticked >= listenUntil;
@@ -97,8 +103,8 @@ final class OrchestratorRoles {
     }
 
     /**
-     * Returns the ID of the master orchestrator. Returns empty if this member would be the master but is still waiting
-     * for the other orchestrators' heartbeats; see {@link #isSettled}.
+     * Returns the ID of the master orchestrator, or empty if that is not decided yet. This orchestrator does not
+     * declare itself the master until it has had time to hear from the others; see {@link #isSettled}.
      */
     Optional<String> master() {
         return master;
@@ -117,14 +123,20 @@ final class OrchestratorRoles {
         return master.isPresent() ? workers : List.of();
     }
 
-    /** Returns the workers that consider themselves the primary. More than one indicates a configuration error. */
+    /**
+     * Returns the IDs of the live orchestrators whose own configuration names them as {@code primary}. More than one
+     * indicates a configuration error.
+     */
     List<String> primaries() {
         return workers.stream()
                 .filter(id -> !rank(id).equals(Optional.of(Rank.OTHER)))
                 .toList();
     }
 
-    /** Returns whether the given work item is assigned to this member. */
+    /**
+     * Returns whether this orchestrator is responsible for monitoring the member whose ID is {@code work}. The live
+     * orchestrators divide the members among themselves.
+     */
     boolean owns(String work) {
         return master.isPresent() && CheckShard.owner(work, workers).equals(self);
     }

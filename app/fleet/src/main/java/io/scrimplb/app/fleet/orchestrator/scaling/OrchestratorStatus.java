@@ -47,7 +47,7 @@ final class OrchestratorStatus {
             long term,
             Map<String, OrchestratorFigures.Machines> machines) {}
 
-    /** The status in the API. Members are given by their names. */
+    /** The response body of {@code GET /api/v1/orchestrator}. It lists members by name, not by ID. */
     private record Status(
             String role,
             Optional<String> master,
@@ -73,7 +73,7 @@ final class OrchestratorStatus {
 
     private record GroupStatus(String name, Demand.Kind wants, String reason) {}
 
-    /** The state that exists only on the master. */
+    /** The scaling state and load data that only the master orchestrator can report. */
     record Leading(ScalingController controller, LoadSnapshot snapshot) {}
 
     OrchestratorStatus(List<Group> groups) {
@@ -81,18 +81,28 @@ final class OrchestratorStatus {
         this.published = IDLE;
     }
 
-    /** Resets the status because the orchestrator is no longer participating. */
+    /** Clears the status and the problems when this orchestrator stops or leaves the cluster. */
     void withdraw() {
 
         published = IDLE;
     }
 
-    /** @param kind the event kind of the decision to count */
+    /**
+     * Counts a scaling decision for the metrics.
+     *
+     * @param kind the kind of decision, such as {@code machine-ordered}
+     */
     void count(String kind) {
         decisions.merge(kind, 1L, Long::sum);
     }
 
-    /** @param found the current problems. If several have the same subject, the last one is listed */
+    /**
+     * Updates what the admin API and the metrics report about this orchestrator.
+     *
+     * @param share the members that this orchestrator monitors
+     * @param leading empty unless this orchestrator is the master
+     * @param found the current problems. If several have the same subject, only the last one is kept
+     */
     void publish(
             OrchestratorRoles roles,
             ClusterView view,
@@ -110,8 +120,8 @@ final class OrchestratorStatus {
                         .toList(),
                 share.stream().map(Member::name).toList(),
                 leading.map(master -> MasterStatus.of(master.controller())));
-        // Give each problem the start time of the previous problem about the same subject. Problems are shown only
-        // after a grace period, so one whose details kept changing would otherwise never be shown.
+        // If a subject already had a problem, keep the original start time. A problem is shown only once it is a few
+        // seconds old, so restarting the clock whenever its text changes could hide it forever.
         Map<Subject, Instant> since = new HashMap<>();
         published.problems().forEach(problem -> since.put(problem.subject(), problem.since()));
         Map<String, Problem> problems = new TreeMap<>();

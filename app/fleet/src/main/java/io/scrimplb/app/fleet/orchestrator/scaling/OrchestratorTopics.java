@@ -14,13 +14,18 @@ import java.util.Optional;
 
 /** The messages among orchestrators, and between an orchestrator and the {@link OrchestratorAgent}s. Thread-safe. */
 public final class OrchestratorTopics {
-    /** Requests a {@link LoadReport}. Lists the applications to measure. */
+    /** The topic for asking a load balancer for a {@link LoadReport}. The request lists the applications to measure. */
     public static final String LOAD_REQUEST = "orchestrator-load";
 
-    /** Requests the {@link ServedName}s. Has no content. */
+    /**
+     * The topic for asking a load balancer which host names it serves over HTTPS; see {@link ServedName}. The request
+     * is empty.
+     */
     public static final String NAMES_REQUEST = "orchestrator-names";
 
-    /** Lists the ids of the members whose machines are being removed. */
+    /**
+     * The topic on which the master orchestrator broadcasts the IDs of the members whose machines are being removed.
+     */
     public static final String RETIRE = "orchestrator-retire";
 
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
@@ -31,11 +36,13 @@ public final class OrchestratorTopics {
     /**
      * Signals that the sender is running an orchestrator.
      *
-     * @param ledger the sender's copy of the ledger; empty when a database is used
+     * @param ledger the sender's copy of the list of ordered machines; empty if that list is kept in a database
      */
     record Heartbeat(OrchestratorRoles.Rank rank, Optional<Ledger> ledger) {}
 
-    /** The reports that a worker has collected, by the id of the member. */
+    /**
+     * The load reports that an orchestrator forwards to the master, keyed by the ID of the member that was measured.
+     */
     record Reports(Map<String, LoadReport> byMember) {
         static Reports of(List<Map.Entry<String, LoadReport>> reports) {
             Map<String, LoadReport> byMember = new HashMap<>();

@@ -44,7 +44,10 @@ final class PrimaryLedgerStore implements LedgerStore {
     private Saved saved;
     private Ledger ledger;
     private boolean writer;
-    /** The fencing term of this process; 0 until it starts writing. */
+    /**
+     * The number that identifies this process's period as master orchestrator. Each new master picks a higher one. It
+     * is 0 while this process may not change the ledger.
+     */
     private long term;
 
     private long highestTerm;
@@ -101,19 +104,22 @@ final class PrimaryLedgerStore implements LedgerStore {
         } else if (sameTerm) {
             ledger = later ? theirs : ledger;
         } else if (sender == Rank.WRITER) {
-            // Adopt the primary's ledger, unless it lacks a machine that the local replica has. That machine would
-            // otherwise be forgotten.
+            // The sender is the primary orchestrator, so replace our list of machines with its list. But if ours has a
+            // machine that the primary does not know yet, keep ours, so that the machine is not forgotten.
             ledger = theirs.withMachinesOf(ledger).equals(theirs) ? theirs : ledger;
         } else if (primary && roles.isMaster()) {
             ledger = later ? theirs.withMachinesOf(ledger) : ledger.withMachinesOf(theirs);
         }
     }
 
-    /** Updates the writer state and saves any changes, which may block. Call this after the roles have been updated. */
+    /**
+     * Decides whether this orchestrator may now change the list of ordered machines, and saves any changes to disk. May
+     * block. Call this after {@code OrchestratorRoles.tick} has determined the master.
+     */
     void tick(long now) {
         if (!primary || !roles.isMaster()) {
-            // Give up the right to write the ledger once another orchestrator is the master. This leaves a single
-            // writer when two that were running separately discover each other.
+            // If another orchestrator is the master, give up the right to change the ledger. Two orchestrators may both
+            // have gained that right while they could not see each other, and only one may keep it.
             writer &= roles.master().isEmpty();
             term = 0;
             waitingSince = now;
@@ -143,9 +149,8 @@ final class PrimaryLedgerStore implements LedgerStore {
     }
 
     /**
-     * Lets the primary orchestrator start scaling at once, even if it has no ledger of its own. Normally it would first
-     * wait for any machines that its predecessor ordered. Call this when the operator has confirmed that no such
-     * machines exist.
+     * Lets a new primary orchestrator start scaling at once. Normally it first waits for machines that its predecessor
+     * may have ordered to join the cluster. Call this when the operator has confirmed that there are none.
      */
     void skipWait() {
         skipWait = true;

@@ -17,7 +17,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Executes the provider calls that the {@link ScalingController} requests. Thread-safe. */
+/**
+ * Creates and removes machines at the configured providers, as decided by the {@link ScalingController}. Thread-safe.
+ */
 final class Providers {
     /** Maximum number of load balancer addresses passed to a new machine. */
     private static final int MAX_SEEDS = 5;

@@ -37,8 +37,8 @@ final class Scaler {
     private static final Backoff ORDER_RETRY = Backoff.ofMillis(RETRY_MILLIS, 64 * RETRY_MILLIS);
 
     /**
-     * If two observations are further apart than this, the master cannot tell whether a condition persisted between
-     * them.
+     * If the load has not been checked for longer than this, the scaler's timers for load and machines start over. It
+     * cannot know, for example, whether the load stayed high in the meantime.
      */
     private static final long GAP_MILLIS = 5_000;
 
@@ -48,10 +48,16 @@ final class Scaler {
      */
     private static final int PAUSE_WEIGHT = 3;
 
-    /** After this long without any need for a new machine, a failed order stops being reported. */
+    /**
+     * The warning about a failed machine order is cleared once the group has not needed another machine for this long.
+     * No order is placed in that time, so no success could clear it.
+     */
     private static final long UNWANTED_MILLIS = 3_600_000;
 
-    /** A provider call. It creates the machine if its state is {@code ORDERED}, and removes it otherwise. */
+    /**
+     * A request to the hosting provider to create or remove {@code machine}. The machine's state says which: {@code
+     * ORDERED} means create, and any other state means remove.
+     */
     record Call(Machine machine, long term) {
         boolean adds() {
             return machine.state() == State.ORDERED;
@@ -67,8 +73,8 @@ final class Scaler {
     record Outcome(Call call, Optional<String> failure, boolean refused) {}
 
     /**
-     * A scaling decision. The new ledger is stored durably first. Only then is the event emitted and the provider
-     * called.
+     * A scaling decision: the updated list of machines, an event to report, and a request for the provider. The caller
+     * must store {@code ledger} durably before acting on the other two.
      */
     record Step(Ledger ledger, Optional<ClusterEvent> event, Optional<Call> call) {}
 
@@ -77,8 +83,8 @@ final class Scaler {
     private final boolean dryRun;
     private final RandomGenerator random;
     /**
-     * For a running machine, the time when it was last seen in the cluster. For any other machine, the time when it was
-     * first seen in its current state.
+     * When each machine's current timeout started. For a running machine, this is when it was last seen in the cluster.
+     * For other machines, it is normally when they entered their current state.
      */
     private final Map<Machine, Long> since = new HashMap<>();
 
@@ -87,8 +93,9 @@ final class Scaler {
     private Demand demand = new Demand(Demand.Kind.SAME, "not evaluated yet");
     private long demandSince;
     /**
-     * How long the scaling rules have been demanding more machines, in total. The value decays while there is no such
-     * demand, and is capped at {@code sustain}.
+     * The accumulated time of high load, in milliseconds. It grows while a scaling rule calls for more machines, and
+     * shrinks otherwise. It must reach the configured {@code sustain} time, which is also its maximum, before high load
+     * causes an order.
      */
     private long pressure;
 
@@ -112,7 +119,10 @@ final class Scaler {
         this.failed = now;
     }
 
-    /** Records that a provider call has started. No further call is requested until {@link #finished} is invoked. */
+    /**
+     * Records that a request to create or remove a machine is in progress. The scaler makes no further decisions until
+     * {@link #finished} reports the result.
+     */
     void calling() {
         calling = true;
     }
@@ -136,8 +146,8 @@ final class Scaler {
     }
 
     /**
-     * Returns the next step, if any. Call this several times per second. If a step is not executed, a later call
-     * decides again.
+     * Decides what to do next for this group, such as ordering or draining a machine. Returns empty if there is nothing
+     * to do. Call this several times per second. If the caller cannot carry out a decision, a later call decides again.
      */
     Optional<Step> next(Ledger ledger, LoadSnapshot snapshot, boolean mayAdd, boolean mayRemove, long now) {
         List<Machine> own = ledger.machinesOf(group.name());
@@ -186,9 +196,9 @@ final class Scaler {
         removalTried.keySet().retainAll(own);
         List<Member> present = new ArrayList<>(members);
         for (Machine machine : own) {
-            // Restart the timeout after which the machine counts as lost. Do so when it is seen running, but also when
-            // this master was paused or cannot reach most load balancers, because the master could then overlook a
-            // working machine.
+            // Restart the timeout that leads to the machine's removal whenever the machine is seen running. Also
+            // restart it if we could have overlooked the machine, because this process was paused or cannot reach most
+            // load balancers.
             if (gap || !seesMost || (machine.state() == State.RUNNING && isPresent(machine, members))) {
                 since.remove(machine);
             }
@@ -222,7 +232,10 @@ final class Scaler {
         }
     }
 
-    /** Moves a machine one step closer to removal once the timeout for its current state has expired. */
+    /**
+     * Moves {@code machine} one step closer to removal if its timeout has expired. For example, a new machine that
+     * never became ready is given up, and one that has had its time to drain is told to stop.
+     */
     private Optional<Step> advance(Machine machine, boolean present, Ledger ledger, long now) {
         Duration wait = switch (machine.state()) {
             case ORDERED, REMOVED -> timing.joinTimeout();

@@ -17,11 +17,15 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs the {@link Scaler}s on the master. Each step is written to the ledger and executed only after the write is
- * durable, so every later master knows about a machine before it is ordered. Not thread-safe.
+ * Runs one {@link Scaler} per group of machines on the master orchestrator. Each decision is stored durably in the
+ * ledger before it is carried out. So if the master crashes just after ordering a machine, its successor still knows
+ * about that machine. Not thread-safe.
  */
 final class ScalingController {
-    /** A load balancer that has been absent for this long is no longer counted when determining the majority. */
+    /**
+     * How long an unreachable load balancer still counts toward the size of the cluster. The size matters because the
+     * master orchestrator removes machines only while it can reach a majority of the load balancers.
+     */
     static final long FORGET_MILLIS = 600_000;
 
     private final OrchestratorConfig config;
@@ -32,10 +36,11 @@ final class ScalingController {
     private final Map<String, Scaler> scalers = new LinkedHashMap<>();
     private final Map<String, Long> balancersSeen = new HashMap<>();
     /**
-     * Each group's scaling demand, tracked for the status output while the master cannot add or remove machines.
+     * Whether each group needs more or fewer machines. Used only for the status output while scaling is suspended, for
+     * example during a database outage.
      *
-     * <p>The values are kept out of the scalers, so that this time does not count toward the {@code sustain} period for
-     * which high load must last.
+     * <p>The scalers are bypassed in that time, so that high load during the outage does not count toward ordering a
+     * machine.
      */
     private final Map<String, Demand> watched = new LinkedHashMap<>();
 
@@ -59,8 +64,11 @@ final class ScalingController {
     }
 
     /**
-     * Advances the scalers. Called at each heartbeat on the master. The caller must start any returned provider call
-     * immediately and report its result to {@link #finished}.
+     * Makes the next scaling decision, or carries out the previous one once it has been stored. The master orchestrator
+     * calls this at each heartbeat.
+     *
+     * @return a request to create or remove a machine, if one is due. The caller must send it to the provider
+     *     immediately, and report the result to {@link #finished}
      */
     Optional<Scaler.Call> tick(LoadSnapshot snapshot, long now) {
         Ledger held = store.held().orElse(null);
@@ -96,10 +104,10 @@ final class ScalingController {
     }
 
     /**
-     * Returns whether the step orders a machine that is already recorded in the ledger.
+     * Returns whether {@code step} creates a machine that the stored ledger already lists as ordered.
      *
-     * <p>Such a step must still be carried out after a change of master. Later masters assume that every machine in the
-     * ledger has been ordered, and would wait for it in vain.
+     * <p>The request must then be sent to the provider, even if another orchestrator has been the master in the
+     * meantime. No one else will send it, because other masters assume that a listed machine has been ordered.
      */
     private boolean isUnsentOrder(Scaler.Step step) {
         return step.call()

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A host name and port for which a load balancer presents its own certificate.
+ * A host name and port on which a load balancer terminates HTTPS, and whose certificate the orchestrator therefore
+ * checks.
  *
  * @param host the lower-case host name, which may begin with {@code *.}
  */
@@ -24,7 +25,10 @@ record ServedName(String host, int port) {
 
     private static final int MAX_HOST_LENGTH = 253;
 
-    /** Matches the hosts that a client can name in a TLS handshake, which excludes {@code *} and IP addresses. */
+    /**
+     * Matches a host name such as {@code example.com} or {@code *.example.com}. IP addresses and the catch-all host
+     * {@code *} do not match, because they cannot be sent as a TLS server name.
+     */
     private static final Pattern HOST = Pattern.compile("(?![0-9.]+$)(?:\\*\\.)?" + LABEL + "(?:\\." + LABEL + ")*");
 
     /** Returns the names served on open HTTPS ports, in alphabetical order and limited to {@code MAX_NAMES}. */
@@ -45,7 +49,10 @@ record ServedName(String host, int port) {
                 .toList();
     }
 
-    /** A message that lists a load balancer's names. Invalid names and names beyond the limit are dropped. */
+    /**
+     * The message in which a load balancer lists the host names that it serves over HTTPS. Invalid names, and any
+     * beyond {@code MAX_NAMES}, are dropped.
+     */
     record Listing(@SkipInvalid List<ServedName> names) {
         Listing {
             names = names.stream().filter(ServedName::isValid).limit(MAX_NAMES).toList();

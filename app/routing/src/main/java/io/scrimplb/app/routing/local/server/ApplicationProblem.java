@@ -31,7 +31,7 @@ public final class ApplicationProblem {
         this.limiter = new LogLimiter(log, "problems of application " + application, 1, Duration.ofMinutes(1));
     }
 
-    /** Records a problem, and makes this application its subject. */
+    /** Records {@code found} as this application's current problem, unless the application is stopped deliberately. */
     public void set(Problem found) {
         Problem problem = found.withSubject(Subject.application(application));
         if (held.getAsBoolean() || present.equals(Optional.of(problem))) {

@@ -27,7 +27,10 @@ public interface LocalServer {
         return false;
     }
 
-    /** Returns whether a program that the application depends on is unresponsive, even if the paths are correct. */
+    /**
+     * Returns whether a program that the application depends on, such as php-fpm, is not responding. This can happen
+     * even if {@code checkPaths} finds nothing wrong.
+     */
     default boolean isFailing() {
         return hasStopped();
     }

@@ -62,8 +62,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     private static final int REPEAT_TICKS = 5;
 
     /**
-     * Maximum elapsed time credited to one tick. A paused process takes no measurements, so longer pauses must not
-     * count.
+     * The most by which one tick advances the rollout timers. If the process was suspended for longer, it measured
+     * nothing in that time, so the time must not count toward a canary's trial.
      */
     private static final Duration LONGEST_TICK = Duration.ofSeconds(3);
 
@@ -131,8 +131,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         // Run on the cluster thread, so that a view is handled before any announcements from its backends.
         peers.watch(Runnable::run, this::viewChanged);
         table.open(context, NOT_READY);
-        // Stay unready until the peers' rollout state has been applied to the routes. Receiving that state is not
-        // enough, because the serving versions are chosen afterwards.
+        // Stay unready in the short gap after the peers' rollout state has arrived but before the control thread has
+        // updated the routes from it.
         context.addCatchUpCheck(() -> asking && table.isCaughtUp() ? List.of(NOT_READY) : List.of());
     }
 
@@ -201,16 +201,16 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     }
 
     /**
-     * Returns the current time from the cluster's hybrid clock. {@code Rollouts} moves this time forward if it has
-     * already seen a later timestamp.
+     * Returns the time with which to stamp rollout decisions. It comes from the cluster's hybrid logical clock, so that
+     * decisions made on different load balancers can be ordered.
      */
     private Instant timestamp() {
         return Instant.ofEpochMilli(roster.clock().after(0));
     }
 
     /**
-     * Publishes the state without waiting for the next tick. When a version stops, peers may queue requests until they
-     * learn that this load balancer also sees it as stopped.
+     * Sends and saves the rollout state without waiting for the next tick. Speed matters when a version stops, because
+     * peers may queue client requests until this load balancer confirms the outage.
      */
     private void publishSoon() {
         if (!publishing) {

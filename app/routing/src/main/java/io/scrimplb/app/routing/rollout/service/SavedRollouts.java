@@ -10,10 +10,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Saves the rollout state to disk, so that waiting versions do not start serving after a restart. Not thread-safe. */
+/**
+ * Saves the rollout state to disk. Without it, a restarted load balancer could send requests to a version that was
+ * rolled back or has not been promoted yet. Not thread-safe.
+ */
 public final class SavedRollouts {
 
-    /** Size limit of the file in characters. Applications that do not fit are omitted. */
+    /**
+     * Once the file has reached this many characters, further applications are omitted. The last application written
+     * may take the file beyond this size.
+     */
     private static final int MAX_CHARS = 3 << 20;
 
     private final SavedState file;

@@ -23,7 +23,10 @@ import java.util.stream.Stream;
 
 /** Aggregates endpoint counters into per-version measurements for each tick. Used only on the control thread. */
 public final class VersionMeter implements Rollouts.Traffic {
-    /** The counters of an endpoint at the last tick. An endpoint may change its version and keep its counters. */
+    /**
+     * An endpoint's counter values at one tick. The version is recorded too, because the counters are not reset when an
+     * endpoint changes its version.
+     */
     private record Reading(ApplicationVersion version, long requests, long failures) {}
 
     private final TrafficCounters traffic;
