@@ -146,7 +146,7 @@ class DnsIT {
         Path calls = directory.resolve("calls");
         LoadBalancer broken =
                 start("broken", "\"virtual-ip\": {\"address\": \"192.0.2.100\", \"hook\": \"/bin/false\"}");
-        awaitProblem(broken, "192.0.2.100 cannot be taken");
+        awaitProblem(broken, "192.0.2.100 cannot be assigned here");
 
         start("sound", virtualIp("sound", calls));
 

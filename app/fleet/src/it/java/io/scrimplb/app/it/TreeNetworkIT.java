@@ -88,7 +88,7 @@ class TreeNetworkIT {
         assertThat(announced).isLessThan(Waiting.BEFORE_A_REPETITION);
 
         assertThat(leaf.awaitLog("would create a loop"))
-                .contains("Remove the setting parents from one of these load balancers");
+                .contains("Remove the 'parents' setting from one of these load balancers");
         root.awaitLog("would create a loop");
         Waiting.until("the leaf has only its own endpoint", () -> endpoints(4, "shop") == 1);
 

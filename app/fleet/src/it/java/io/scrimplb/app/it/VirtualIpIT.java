@@ -113,7 +113,7 @@ class VirtualIpIT {
         client.await(ZONE, address("lb1"), address("lb2"));
 
         fabric.isolate("lb2");
-        assertThat(standby.awaitLog("virtual IP")).contains("is left to a host that answers for it on eth1");
+        assertThat(standby.awaitLog("virtual IP")).contains("is already in use on eth1 by a host");
 
         holder.kill();
         long killed = System.nanoTime();

@@ -127,9 +127,11 @@ class JoinTokenIT {
                     .isNotEqualTo("evil");
             assertThat(answer("bank.tenants.example.com", "/")).isEqualTo("tenants");
         }
-        guest.awaitLog(line -> line.contains("application shop of the operator has"), "why it does not get /login");
+        guest.awaitLog(
+                line -> line.contains("application shop of the operator already uses"), "why it does not get /login");
         lb.awaitLog(
-                line -> line.contains("application login") && line.contains("application shop of the operator has"),
+                line -> line.contains("application login")
+                        && line.contains("application shop of the operator already uses"),
                 "the same");
     }
 

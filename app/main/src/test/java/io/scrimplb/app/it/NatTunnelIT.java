@@ -138,7 +138,7 @@ class NatTunnelIT {
                         .strip())
                 .hasSize(1_000_000);
 
-        assertThat(first.awaitLog("Port 8500 is open to all")).contains("with the filter allow");
+        assertThat(first.awaitLog("Port 8500 is open to all")).contains("with the 'allow' filter");
         backend.awaitLog("Port 8500 is open to all");
         assertThat(status("lb1")).contains("Port 8500 is open to all");
         assertThat(fabric.output("home", "curl", "-s", "127.0.0.1:9495/api/v1/status"))

@@ -73,7 +73,8 @@ class SecondBalancerIT {
         Waiting.until(
                 "it names the seed", () -> readiness("two").contains("not found at the seed " + fabric.address(1)));
         Waiting.until(
-                "its status lists that", () -> problems("two").contains("is alone and knows no announced application"));
+                "its status lists that",
+                () -> problems("two").contains("is alone, and no backend has announced an application"));
         assertThat(get(
                         "two",
                         "-w",

@@ -21,7 +21,7 @@ public enum AccessProblem implements ProblemCode {
             "login",
             "The login {name} does not work",
             "There is no application {service}, so clients get 503.",
-            "Start that application, or correct the login's application setting.")),
+            "Start that application, or correct the login's 'application' setting.")),
     LOGIN_HOST_UNKNOWN(error(
             "login",
             "The login {name} does not work",
@@ -31,13 +31,13 @@ public enum AccessProblem implements ProblemCode {
             "login",
             "The login {name} does not work",
             "Its url leads to a load balancer, so clients get 503.",
-            "Name the application behind that URL in the login's application setting.")),
+            "Name the application behind that URL in the login's 'application' setting.")),
     LOGIN_HANDSHAKE_FAILED(error(
             "login",
             "The login {name} does not work",
             "{service} cannot be reached over HTTPS, so clients get 503.",
             "The log gives the reason. If the service uses a private CA, make it a static backend with"
-                    + " backend-tls, and name that backend in the login's application setting.")),
+                    + " backend-tls, and name that backend in the login's 'application' setting.")),
     LOGIN_SERVICE_UNREACHABLE(error(
             "login",
             "The login {name} does not work",

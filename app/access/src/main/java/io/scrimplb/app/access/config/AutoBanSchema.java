@@ -22,7 +22,10 @@ public final class AutoBanSchema implements ConfigSection {
                                     ScalarTypes.integer(2, 1_000),
                                     "Number of failed logins in quick succession that cause a ban.")
                             .mandatory(),
-                    Key.of("period", TIME, "Time it takes for that number of failures to be forgotten.")
+                    Key.of(
+                                    "period",
+                                    TIME,
+                                    "Time it takes for a client's count of failed logins to fall from the 'failures' limit to zero.")
                             .defaultsTo("10m"),
                     Key.of("duration", TIME, "How long the ban lasts.").defaultsTo("15m"),
                     Key.of(

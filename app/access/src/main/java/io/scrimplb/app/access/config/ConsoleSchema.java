@@ -38,8 +38,8 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<String> LOGIN = Key.of(
             "login",
             ScalarTypes.NAME,
-            "Name of the login that authenticates the users listed in emails and groups. Its domains must"
-                    + " include the console's domain.");
+            "Name of the login that authenticates the users listed in 'emails' and 'groups'. Its domains"
+                    + " must include the console's domain.");
 
     private static final Key<Map<String, String>> USERS = Key.of(
                     "users",
@@ -56,7 +56,7 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<List<String>> GROUPS = Key.of(
             "groups",
             new ListType<>("groups", ScalarTypes.TEXT),
-            "Groups whose members have this role. A user must match either emails or groups.");
+            "Groups whose members have this role. A user must match either 'emails' or 'groups'.");
 
     private static final ObjectType PEOPLE = ObjectType.optional(USERS, EMAILS, GROUPS);
 

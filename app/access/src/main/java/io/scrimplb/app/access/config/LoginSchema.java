@@ -79,8 +79,8 @@ public final class LoginSchema implements ConfigSection {
     private static final Key<String> APPLICATION = Key.of(
                     "application",
                     ScalarTypes.NAME,
-                    "Name of the application that handles url, if it is behind this load balancer."
-                            + " Default: the load balancer connects to the host in url.")
+                    "Name of the application that serves the address in 'url', if it is behind this load balancer."
+                            + " Default: the load balancer connects to the host in 'url'.")
             .protective();
 
     private static final Key<String> SIGN_IN = Key.of(
@@ -127,7 +127,7 @@ public final class LoginSchema implements ConfigSection {
     private static final Key<Values> OIDC = Key.of(
             "oidc",
             ObjectType.optional(ISSUER, CLIENT_ID, CLIENT_SECRET, CA, SCOPES, SESSION_TIME),
-            "OpenID Connect settings. Use either this key or url.");
+            "OpenID Connect settings. Use either this key or 'url'.");
 
     private static final Key<List<String>> HEADERS = Key.of(
                     "headers",

@@ -415,7 +415,7 @@ final class ForwardAuthTest {
         assertThat(site.get("auth.example.com/realms/home/.well-known/x").status())
                 .isEqualTo(404);
         assertThat(site.problems())
-                .anyMatch(line -> line.contains("host of the login sso") && line.contains("\"owner\""));
+                .anyMatch(line -> line.contains("host is used by the login sso") && line.contains("\"owner\""));
 
         site.operator("provider", "*.example.com/", "");
         assertThat(site.get("auth.example.com/").status()).isEqualTo(200);

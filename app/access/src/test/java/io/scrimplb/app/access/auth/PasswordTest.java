@@ -229,7 +229,7 @@ final class PasswordTest {
                 .tenant("shop", "shop.test/", "'plain-http': true");
 
         assertThat(site.cluster.registry.spec().routes()).isNotEmpty().noneMatch(RouteSpec::plain);
-        assertThat(site.problems()).anyMatch(line -> line.contains("password of the operator in clear text"));
+        assertThat(site.problems()).anyMatch(line -> line.contains("the operator's login or password in clear text"));
     }
 
     @Test

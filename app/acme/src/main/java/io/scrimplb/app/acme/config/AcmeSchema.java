@@ -38,7 +38,7 @@ public final class AcmeSchema implements ConfigSection {
                     + " shop.internal are ordered only if this is set.");
     private static final Key<Provider> DNS_PROVIDER = DnsProviderSchema.providerKey(
             Provider.COMMAND,
-            "DNS provider that hosts the zone. built-in uses the load balancers on which dns.address is" + " set.");
+            "DNS provider that hosts the zone. 'built-in' uses the load balancers on which dns.address is set.");
     private static final Key<String> DNS_ZONE = Key.of(
             "zone",
             NetworkTypes.EXACT_DOMAIN,
@@ -57,13 +57,13 @@ public final class AcmeSchema implements ConfigSection {
     private static final Key<Path> DNS_HOOK = Key.of(
             "dns-hook",
             ScalarTypes.FILE,
-            "Program that adds and removes TXT records, for providers that the dns key does not support."
-                    + " It is called with the arguments present NAME VALUE, and later with cleanup NAME VALUE.");
+            "Program that adds and removes TXT records, for providers that the dns key does not support. It"
+                    + " is called with the arguments 'present NAME VALUE', and later with 'cleanup NAME VALUE'.");
     private static final Key<AcmeConfig.Challenge> CHALLENGE = Key.of(
                     "challenge",
                     ScalarTypes.choice("challenge", AcmeConfig.Challenge.class),
-                    "How to prove to the CA that you control a name. auto tries http-01 first, then falls"
-                            + " back to tls-alpn-01, and to dns-01 if dns is set. Wildcards always use dns-01.")
+                    "How to prove to the CA that you control a name. 'auto' tries http-01 first, then falls back to"
+                            + " tls-alpn-01, and to dns-01 if dns is set. Wildcards always use dns-01.")
             .defaultsTo("auto");
     private static final Key<Boolean> CHECK = Key.of(
                     "check",

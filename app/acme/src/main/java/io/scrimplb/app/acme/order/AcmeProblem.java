@@ -20,7 +20,7 @@ public enum AcmeProblem implements ProblemCode {
     ACME_HOST_IS_ADDRESS(error(
             "certificate",
             "No certificate can be ordered for {name}",
-            "{name} is an address, and certificates are ordered only for names.",
+            "{name} is an IP address, and certificates are ordered only for domain names.",
             "Use a domain name, or provide a certificate file.")),
     ACME_HOST_PRIVATE(error(
             "certificate",

@@ -564,7 +564,7 @@ public final class ApplicationChanges implements MembershipEvents {
         }
         Optional<String> other = otherDefinition(name, file);
         if (other.isPresent()) {
-            String warning = name + " is still served afterwards, using the definition in " + other.get()
+            String warning = name + " will continue to be served from the definition in " + other.get()
                     + ", and may lose the protection configured in " + file.path();
             return new Effects(List.of(warning), List.of(), true);
         }

@@ -67,20 +67,20 @@ public enum AgentProblem implements ProblemCode {
     ENGINE_UNREACHABLE(error(
             "docker",
             "{machine} cannot reach its container engine",
-            "The engine at {socket} does not respond ({error}). Known containers stay as they were, and new"
-                    + " ones are not detected.",
+            "The engine at {socket} does not respond ({error}). Known containers keep their last known"
+                    + " state, and new ones are not detected.",
             "Start the engine, or correct DOCKER_HOST or docker.socket in the configuration.")),
     ENGINE_ACCESS_DENIED(error(
             "docker",
             "{machine} cannot reach its container engine",
-            "The engine at {socket} refuses access ({error}). Known containers stay as they were, and new"
-                    + " ones are not detected.",
+            "The engine at {socket} refuses access ({error}). Known containers keep their last known state,"
+                    + " and new ones are not detected.",
             "Add the user {user} to the group of that socket (in a container, use --group-add), and restart"
                     + " Scrimp LB.")),
     CONTAINER_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} cannot be inspected",
-            "The engine does not describe the container {container} ({error}), so its last known state is" + " used.",
+            "The engine returned no details for the container {container} ({error}), so its last known state is used.",
             "Check the log of the container engine.")),
     CONTAINER_STOPPED(error(
                     "docker",
@@ -134,28 +134,28 @@ public enum AgentProblem implements ProblemCode {
     IMAGE_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: its image cannot be inspected ({error}), so any of its"
-                    + " labels could be inherited.",
+            "The container {container} is not served: its image cannot be inspected ({error}), so the"
+                    + " container's own labels cannot be distinguished from the untrusted labels of the image.",
             "Allow /images in the socket proxy. If you trust all your images, you can set docker.trust-images"
                     + " to true instead.")),
     IMAGE_LABELS_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
             "The container {container} is not served: labels and variables of its image are ignored, even if"
-                    + " the container repeats them.",
+                    + " the container sets the same values.",
             "Give the container labels of its own, or scrimp.enable=false. If you trust all your images, you"
                     + " can set docker.trust-images to true instead.")),
     IMAGE_PROTECTION_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: labels and variables of its image are ignored, but they"
-                    + " may be meant to protect it.",
+            "The container {container} is not served: labels and variables of its image are ignored, but"
+                    + " some of them may be intended to restrict access.",
             "Override them with different values on the container. If you trust all your images, you can set"
                     + " docker.trust-images to true instead.")),
     SLEEP_SETTINGS_DIFFER(error(
             Subject.APPLICATION,
             "{name} does not sleep",
-            "Its endpoints on {machine} differ in sleep-after or unit.",
+            "Its endpoints on {machine} have different values for 'sleep-after' or 'unit'.",
             "Give all of them the same values.")),
     SLEEP_FAILED(error(
             Subject.APPLICATION,

@@ -337,7 +337,7 @@ public record ApplicationCommands(CommandContext context) {
             return process.send(method, target, body, ANSWER);
         } catch (IOException e) {
             throw new CommandFailure(process.address() + " does not respond (" + IoErrorText.text(e)
-                    + "); scrimp status shows whether anything has changed");
+                    + "); 'scrimp status' shows whether anything has changed");
         }
     }
 

@@ -83,7 +83,7 @@ public record DeployCommand(CommandContext context) {
                 spec,
                 "--timeout",
                 "DURATION",
-                "Timeout for the command, and separately for the application to become healthy. Default: "
+                "Timeout for the command. The application then has the same amount of time to become healthy. Default: "
                         + DeployRequest.TIMEOUT.toSeconds() + "s",
                 DeployResources.LIMIT));
         options.add(option(

@@ -188,7 +188,7 @@ public record DrainCommand(CommandContext context) {
             throw new CommandFailure(
                     members.isEmpty()
                             ? "no machine offers " + QuotedText.printable(name)
-                                    + "; scrimp status lists the applications"
+                                    + "; 'scrimp status' lists the applications"
                             : name + " runs on " + String.join(", ", members) + "; select one with --backend");
         }
         return members.iterator().next();

@@ -38,7 +38,7 @@ public record MaintenanceCommand(CommandContext context) {
         return CommandSpecs.runs(spec, () -> {
             String name = named.get().orElseThrow();
             if (!List.of("on", "off").contains(state.get().orElseThrow())) {
-                throw new CommandFailure(ExitCode.USAGE, "specify on or off after the application name");
+                throw new CommandFailure(ExitCode.USAGE, "specify 'on' or 'off' after the application name");
             }
             boolean on = state.get().orElseThrow().equals("on");
             ProcessApi balancer = context.loadBalancer(flags);

@@ -217,7 +217,7 @@ final class ContainerWatcherTest {
         engine.failing().add("GET /containers/web-1/json");
         engine.state("web-1", "paused", "pause");
         awaitAnnounced("blog-web?");
-        awaitProblem("does not describe the container web-1");
+        awaitProblem("returned no details for the container web-1");
 
         engine.state("web-1", "running", "unpause");
         engine.failing().clear();

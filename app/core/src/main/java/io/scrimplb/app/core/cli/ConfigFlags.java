@@ -93,9 +93,9 @@ public final class ConfigFlags {
                 .type(String.class)
                 .arity("0..1")
                 .fallbackValue("on")
-                .description("Receives requests through an encrypted tunnel that this backend opens. MODE is"
-                        + " on, off or auto. auto, the default with a join token, prefers a direct"
-                        + " connection within a private network")
+                .description(
+                        "Receives requests through an encrypted tunnel that this backend opens. MODE is 'on', 'off' or"
+                                + " 'auto'. With a join token the default is 'auto', which prefers a direct connection within a private network")
                 .build();
         command.addOption(tunnel);
         return this;
@@ -108,8 +108,9 @@ public final class ConfigFlags {
                 .type(String.class)
                 .arity("0..1")
                 .fallbackValue("scrimp")
-                .description("Serves labelled Docker or Podman containers, using their root-equivalent socket. LABELS"
-                        + " adds other label formats: traefik, virtual-host or both")
+                .description(
+                        "Serves labelled Docker or Podman containers. Access to the engine's socket is equivalent to"
+                                + " root. LABELS adds other label formats: traefik, virtual-host or both")
                 .build();
         command.addOption(docker);
         return this;

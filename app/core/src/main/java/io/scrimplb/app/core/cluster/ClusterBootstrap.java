@@ -165,8 +165,8 @@ public final class ClusterBootstrap {
                 StartException.Kind.CONFIGURATION,
                 "this backend has not joined a cluster, and "
                         + config.loadBalancer().tls().statePath()
-                        + " contains no secret from a load balancer run by this user; run 'scrimp invite' on a load"
-                        + " balancer, then run the printed command here");
+                        + " contains no cluster secret (a load balancer running as the same user would store one there);"
+                        + " run 'scrimp invite' on a load balancer, then run the printed command here");
     }
 
     /**

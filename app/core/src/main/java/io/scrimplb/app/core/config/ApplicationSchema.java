@@ -30,9 +30,9 @@ final class ApplicationSchema {
     static final Key<String> NAME = Key.of(
                     "name",
                     ScalarTypes.NAME,
-                    "Name of the application. In application-config-dir, the default is the name of the"
-                            + " file. Backends that announce the same name share its requests, as do entries with"
-                            + " the same name, domains and paths.")
+                    "Name of the application. In application-config-dir, the default is the name of the file."
+                            + " Backends that announce the same name share the application's requests. So do entries with the"
+                            + " same name, domains and paths.")
             .mandatory();
     static final Key<Integer> LISTEN_PORT = Key.of(
             "listen-port",
@@ -42,16 +42,16 @@ final class ApplicationSchema {
     static final Key<Integer> APPLICATION_PORT = Key.of(
                     "application-port",
                     NetworkTypes.PORT,
-                    "Port on which the application listens on the backend's machine. Required, unless"
-                            + " files or address is set, or a filter responds to all requests.")
+                    "Port on which the application listens on the backend's machine. Required unless 'files' or"
+                            + " 'address' is set, or a filter responds to all requests.")
             .alias("port");
     static final ScalarType<ApplicationProtocol> PROTOCOL_NAME =
             ScalarTypes.choice("protocol", ApplicationProtocol.class);
     static final Key<ApplicationProtocol> PROTOCOL = Key.of(
                     "protocol",
                     PROTOCOL_NAME,
-                    "Protocol that the application speaks. h2c is HTTP/2 in clear text. tls passes TLS connections"
-                            + " on without decrypting them. For udp, see [UDP](../how-to/udp.md).")
+                    "Protocol that the application speaks. 'h2c' is HTTP/2 in clear text. 'tls' forwards TLS"
+                            + " connections without decrypting them. For udp, see [UDP](../how-to/udp.md).")
             .defaultsTo("http");
     static final Key<List<String>> DOMAINS = Key.of(
                     "domains",

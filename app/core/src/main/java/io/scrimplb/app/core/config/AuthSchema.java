@@ -75,7 +75,7 @@ public final class AuthSchema {
     static final Key<String> LOGIN = Key.of(
                     "login",
                     ScalarTypes.NAME,
-                    "Name of a login defined on the load balancer. Use either this key or users.")
+                    "Name of a login defined on the load balancer. Use either this key or 'users'.")
             .protective();
 
     static final Key<List<String>> EMAILS = Key.of(
@@ -89,8 +89,8 @@ public final class AuthSchema {
     static final Key<List<String>> GROUPS = Key.of(
                     "groups",
                     new ListType<>("groups", ScalarTypes.TEXT),
-                    "For an OpenID Connect login: groups whose members may use the application. If emails"
-                            + " is also set, a user must match both.")
+                    "For an OpenID Connect login: groups whose members may use the application. If 'emails' is also"
+                            + " set, a user must match both.")
             .protective();
 
     static final Key<List<X509Certificate>> CLIENT_CA = Key.of(

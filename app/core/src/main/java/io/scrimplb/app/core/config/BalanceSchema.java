@@ -35,7 +35,7 @@ final class BalanceSchema {
                 Matcher matcher = HASH_KEY.matcher(text);
                 if (!matcher.matches()) {
                     throw new BadValueException(
-                            "must be client, path, header:NAME or cookie:NAME, not " + QuotedText.quote(text));
+                            "must be 'client', 'path', 'header:NAME' or 'cookie:NAME', not " + QuotedText.quote(text));
                 }
                 boolean named = matcher.group(1) == null;
                 String source = matcher.group(named ? 2 : 1).toUpperCase(Locale.ROOT);
@@ -47,7 +47,7 @@ final class BalanceSchema {
     static final Key<HashKey> HASH = Key.of(
             "key",
             HASH_KEY_TYPE,
-            "For the hash policy: requests with the same value go to the same endpoint. Default: client,"
+            "For the hash policy: requests with the same value go to the same endpoint. Default: 'client',"
                     + " which is the client's address.");
     static final Key<String> COST_PATH =
             Key.of("path", ScalarTypes.PATH_PREFIX, "Matches only requests whose path has this prefix.");

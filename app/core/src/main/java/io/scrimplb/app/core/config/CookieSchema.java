@@ -31,13 +31,12 @@ final class CookieSchema {
     private static final Key<CookieSpec.SameSite> SAME_SITE = Key.of(
                     "same-site",
                     ScalarTypes.choice("value", CookieSpec.SameSite.class),
-                    "SameSite attribute of the cookie. Use none if other sites embed or call the" + " application.")
+                    "SameSite attribute of the cookie. Use 'none' if other sites embed or call the application.")
             .defaultsTo("lax");
     private static final Key<Boolean> SECURE = Key.of(
             "secure",
             ScalarTypes.BOOLEAN,
-            "Whether browsers send the cookie only over HTTPS. Default: true if the client uses TLS or"
-                    + " same-site is none.");
+            "Whether browsers send the cookie only over HTTPS. Default: true if the client uses TLS or same-site is 'none'.");
     static final Key<Values> STICKY_COOKIE = Key.of(
             "sticky-cookie",
             ObjectType.optional(

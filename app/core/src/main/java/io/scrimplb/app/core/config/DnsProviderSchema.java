@@ -78,7 +78,7 @@ public final class DnsProviderSchema {
     public static final Key<Path> COMMAND = Key.of(
             "command",
             ScalarTypes.FILE,
-            "For command: the program to run. Its arguments are the record name, A or AAAA, the TTL in"
+            "For 'command': the program to run. Its arguments are the record name, A or AAAA, the TTL in"
                     + " seconds, and the addresses.");
 
     private DnsProviderSchema() {}

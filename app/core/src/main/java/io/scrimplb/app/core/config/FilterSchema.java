@@ -74,7 +74,7 @@ public final class FilterSchema {
             return HEADER_NAME.parse(text.substring(HEADER.length()));
         }
         throw new BadValueException(
-                "must be client or header: and a name, such as header:X-Api-Key, not " + QuotedText.quote(text));
+                "must be 'client' or 'header:NAME', such as header:X-Api-Key, not " + QuotedText.quote(text));
     });
 
     static final Key<Integer> REQUESTS = Key.of(
@@ -86,7 +86,7 @@ public final class FilterSchema {
     static final Key<Integer> BURST = Key.of(
             "burst",
             ScalarTypes.integer(1, MILLION),
-            "Number of requests that a client may send at once after a pause. Default: requests.");
+            "Number of requests that a client may send at once after a pause. Default: the value of 'requests'.");
     static final Key<String> COUNTED = Key.of(
                     "key",
                     COUNTED_BY,
@@ -111,16 +111,16 @@ public final class FilterSchema {
                     if (text.endsWith("%")) {
                         yield new LogFilter(true, ScalarTypes.PERCENT.parse(text));
                     }
-                    throw new BadValueException(
-                            "must be all, errors, off or a percentage such as 10%, not " + QuotedText.quote(text));
+                    throw new BadValueException("must be 'all', 'errors', 'off' or a percentage such as 10%, not "
+                            + QuotedText.quote(text));
                 }
             });
 
     static final Key<FilterSpec> LOG_REQUESTS = Key.of(
             "log-requests",
             LOGGED,
-            "Which requests are written to the access log, if it is enabled. errors logs only failed"
-                    + " requests. A percentage logs failed requests plus that share of the rest.");
+            "Which requests are written to the access log, if it is enabled. The value 'errors' logs only"
+                    + " failed requests. A percentage logs failed requests plus that share of the rest.");
     static final Key<Boolean> TRACE = Key.of(
             "traceparent",
             ScalarTypes.BOOLEAN,
@@ -129,15 +129,14 @@ public final class FilterSchema {
     static final Key<List<List<AddressRange>>> ALLOW = Key.of(
                     "allow",
                     new ListType<>("networks", ProxyNetworks.TYPE),
-                    "Networks and addresses of the clients that may use the application, or private. Other"
-                            + " clients get 403. With protocol tcp or tls their connections are closed, and with udp"
+                    "Networks and addresses of the clients that may use the application, or the preset 'private'."
+                            + " Other clients get 403. With protocol tcp or tls their connections are closed, and with udp"
                             + " their datagrams are dropped.")
             .protective();
     static final Key<List<List<AddressRange>>> DENY = Key.of(
                     "deny",
                     new ListType<>("networks", ProxyNetworks.TYPE),
-                    "Networks and addresses of the clients that may not use the application, even if they"
-                            + " are listed in allow.")
+                    "Networks and addresses of the clients that may not use the application, even if they are listed in 'allow'.")
             .protective();
     private static final MapType<String> HEADER_VALUES = new MapType<>("names and values", HEADER_NAME, VALUE);
     static final Key<Map<String, String>> SET = Key.of(

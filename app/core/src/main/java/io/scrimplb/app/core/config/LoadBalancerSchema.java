@@ -61,21 +61,20 @@ final class LoadBalancerSchema {
     static final Key<String> TRANSPORT = Key.of(
                     "transport",
                     ScalarTypes.choice("transport", transports()),
-                    "How the load balancer does network I/O. auto uses epoll if the system has it,"
-                            + " otherwise nio. io_uring is accepted for old configuration files and means auto."
-                            + " Changing it requires a restart.")
+                    "How the load balancer does network I/O. 'auto' uses epoll if the system has it, otherwise nio."
+                            + " io_uring is accepted for old configuration files and means auto. Changing it requires a restart.")
             .defaultsTo("auto");
     static final Key<List<List<AddressRange>>> TRUSTED_PROXIES = Key.of(
             "trusted-proxies",
             new ListType<>("networks and presets", ProxyNetworks.TYPE),
-            "Networks of the proxies in front of this load balancer, or the presets cloudflare and private. It trusts"
-                    + " their X-Forwarded-* headers and their PROXY protocol.");
+            "Networks of the proxies in front of this load balancer, or the presets 'cloudflare' and"
+                    + " 'private'. The load balancer trusts their X-Forwarded-* headers and their PROXY protocol.");
     static final Key<List<List<AddressRange>>> IDENTITY_PROXIES = Key.of(
             "identity-proxies",
             new ListType<>("networks and presets", ProxyNetworks.TYPE),
-            "Networks of authenticating proxies in front of this load balancer. Only these proxies may"
-                    + " send headers such as Remote-User and X-Original-URL, so they must strip those headers from"
-                    + " client requests, which a CDN does not do. They also count as trusted-proxies.");
+            "Networks of authenticating proxies in front of this load balancer. Only these proxies may send"
+                    + " headers such as Remote-User and X-Original-URL. They must strip those headers from client"
+                    + " requests, so do not list a CDN here. These proxies also count as trusted-proxies.");
 
     private static final ScalarType<HostPort> STATIC_ADDRESS = new ScalarType<>("host:port", text -> {
         if (text.startsWith(LocalTargetSchema.UNIX + "/")) {
@@ -87,8 +86,8 @@ final class LoadBalancerSchema {
     static final Key<List<HostPort>> ADDRESSES = Key.of(
             "addresses",
             new ListType<>("host:port", STATIC_ADDRESS),
-            "Addresses of the application. Host names are looked up again every few seconds. Required,"
-                    + " unless files or address is set, or a filter responds to all requests.");
+            "Addresses of the application. Host names are looked up again every few seconds. Required unless"
+                    + " 'files' or 'address' is set, or a filter responds to all requests.");
     /** The other keys of a static backend are in {@link ApplicationSchema}. */
     static final Key<List<Values>> STATIC_BACKENDS = Key.of(
             "static-backends",
@@ -136,11 +135,9 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "memory",
                                     ScalarTypes.sizeOrAuto(MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
-                                    "Memory limit for the whole process. A running JVM cannot change its"
-                                            + " limits, so start it with the options that 'scrimp jvm-options lb'"
-                                            + " prints. auto uses a quarter of the machine's or container's memory,"
-                                            + " but at most 1g, and at least 128m (or half of the memory, if that is"
-                                            + " less).")
+                                    "Memory limit for the whole process. A running JVM cannot change its limits, so start it with"
+                                            + " the options that 'scrimp jvm-options lb' prints. 'auto' uses a quarter of the machine's or"
+                                            + " container's memory, but at most 1g, and at least 128m (or half of the memory, if that is less).")
                             .defaultsTo("auto")),
             "Limits on the resources that clients can use.");
 

@@ -28,7 +28,7 @@ public final class ProviderSchema {
     static final Key<List<String>> ADDRESSES = Key.of(
             "addresses",
             new ListType<>("host:port", NetworkTypes.HOST_OPTIONAL_PORT),
-            "Addresses of several load balancers. Use either this or ip.");
+            "Addresses of several load balancers. Use either this key or 'ip'.");
     static final Key<Path> PATH = Key.of(
                     "path", ScalarTypes.FILE, "Shared folder, or a file in it, where the addresses are stored.")
             .mandatory();

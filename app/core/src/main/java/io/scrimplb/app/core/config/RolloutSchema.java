@@ -73,8 +73,8 @@ final class RolloutSchema {
                                     "How much the new version's median response time may exceed that of"
                                             + " the current version.")
                             .defaultsTo("50%")),
-            "Promotes a new compatible version step by step, or rolls it back. Replaces canary. {} turns it on with the"
-                    + " defaults. Off by default.");
+            "Promotes a new compatible version step by step, or rolls it back. Use it instead of 'canary'."
+                    + " Set it to an empty object, {}, to use the default settings. Off by default.");
 
     static final Key<Values> ROLLOUT = Key.of(
             "rollout",
@@ -87,14 +87,13 @@ final class RolloutSchema {
                     Key.of(
                                     "prefer",
                                     ScalarTypes.choice("preference", RolloutSettings.Prefer.class),
-                                    "Which of the compatible versions gets the requests. The other"
-                                            + " versions get only the requests that it cannot take. Has no effect"
-                                            + " with canary or automatic.")
+                                    "Which of the compatible versions gets the requests. The other versions get only the requests"
+                                            + " that it cannot take. Has no effect if 'canary' or 'automatic' is set.")
                             .defaultsTo("none"),
                     Key.of(
                             "canary",
                             ScalarTypes.PERCENT,
-                            "Share of the clients for a new compatible version, until you promote it."),
+                            "Share of the clients that are sent to a new compatible version until you promote it."),
                     Key.of(
                                     "canary-key",
                                     BalanceSchema.HASH_KEY_TYPE,

@@ -87,8 +87,7 @@ public final class ScrimpSchema {
             "advertise-address",
             NetworkTypes.ADDRESS,
             "Address at which others reach this member and its applications. Set it behind NAT and in"
-                    + " containers. Default: bind-address, or the address found by resolver if the member listens on"
-                    + " all addresses.");
+                    + " containers. Default: bind-address, or the address found by 'resolver' if the member listens on all addresses.");
     static final Key<Integer> ADVERTISE_PORT = Key.of(
                     "advertise-port",
                     NetworkTypes.BIND_PORT,
@@ -98,17 +97,15 @@ public final class ScrimpSchema {
     static final Key<String> PROVIDER = Key.of(
                     "provider",
                     ProviderSchema.PROVIDER_TYPE,
-                    "Where the addresses of load balancers are stored, so that other members find them. dummy stores"
-                            + " nothing.")
+                    "Where the addresses of load balancers are stored, so that other members find them. 'dummy' stores nothing.")
             .defaultsTo("dummy");
     static final Key<Values> PROVIDER_CONFIG =
             Key.of("provider-config", ProviderSchema.ANY, "Settings of the provider, listed at the end of this page.");
     public static final Key<String> RESOLVER = Key.of(
                     "resolver",
                     NetworkTypes.RESOLVER,
-                    "How this member determines its own address, which it publishes and, if it listens on"
-                            + " all addresses, advertises to other members. auto uses the source address of the"
-                            + " default route.")
+                    "How this member determines its own address, which it publishes and, if it listens on all"
+                            + " addresses, advertises to other members. 'auto' uses the source address of the default route.")
             .defaultsTo("auto");
     static final Key<Optional<HostPort>> ADMIN_ADDRESS = Key.of(
             "admin-address",
@@ -153,10 +150,9 @@ public final class ScrimpSchema {
     static final Key<Boolean> ONLY_CONTAINERS = Key.of(
                     "only-containers",
                     ScalarTypes.BOOLEAN,
-                    "Makes a backend ignore the keys application-config-dir and applications, because the load"
-                            + " balancer on its machine reads them. The backend still announces its containers and"
-                            + " the applications given to it with --app or scrimp add. Load balancers ignore this"
-                            + " key.")
+                    "Makes a backend ignore the keys 'application-config-dir' and 'applications', because the load"
+                            + " balancer on its machine reads them. The backend still announces its containers and the"
+                            + " applications given to it with --app or scrimp add. Load balancers ignore this key.")
             .defaultsTo("false");
     static final Key<Duration> BACKEND_DRAIN = Key.of(
                     "drain",
@@ -167,12 +163,12 @@ public final class ScrimpSchema {
     static final Key<TunnelMode> TUNNEL = Key.of(
             "tunnel",
             ScalarTypes.choice("mode", TunnelMode.class),
-            "With on, the backend connects to the load balancers, and requests come back encrypted through"
-                    + " these connections. With auto, a load balancer connects directly instead if that works within"
-                    + " a private network. Requires cluster-secret or join-token. The default is auto for a backend"
-                    + " with a join-token, and for a load balancer's own applications. It is also auto for a backend"
-                    + " with a cluster-secret that joins only its own machine and sets neither bind-address nor"
-                    + " advertise-address. Otherwise it is off.");
+            "If set to 'on', the backend connects to the load balancers, and requests come back encrypted"
+                    + " through these connections. If set to 'auto', a load balancer connects directly instead when it"
+                    + " can reach the backend over a private network. Requires cluster-secret or join-token. The"
+                    + " default is auto for a backend with a join-token, and for a load balancer's own applications."
+                    + " It is also auto for a backend with a cluster-secret that joins only its own machine and sets"
+                    + " neither bind-address nor advertise-address. Otherwise it is off.");
     static final Key<Values> BACKEND_CONFIG = Key.of(
             "backend-config",
             backendWith(List.of()),

@@ -44,7 +44,8 @@ final class SleepSchema {
     static final Key<Duration> SLEEP_AFTER = Key.of(
             "sleep-after",
             ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(30)),
-            "Stops the container or unit after this time without requests and connections. The next request starts it and waits. Off by default. See [Sleep](../how-to/scale-to-zero.md).");
+            "Stops the container or unit after it has had no requests or connections for this long. The next"
+                    + " request starts it again and waits until it is ready. Off by default. See [Sleep](../how-to/scale-to-zero.md).");
     static final Key<String> UNIT =
             Key.of("unit", SERVICE_NAME, "The systemd service that sleep-after stops and starts.");
     static final Key<List<String>> ALLOWED_UNITS = Key.of(

@@ -31,8 +31,8 @@ final class TimeoutSchema {
     static final Key<Duration> TUNNEL_IDLE = Key.of(
                     "tunnel-idle",
                     LONG_TIMEOUT,
-                    "Time that a WebSocket or TCP connection may be idle in both directions, or that an application may"
-                            + " pause within a response. In an application with protocol udp, the idle time of a [flow](../how-to/udp.md#flows).")
+                    "Time that a WebSocket or TCP connection may be idle in both directions, or that an application"
+                            + " may pause within a response. For a UDP application, this is the idle time of a [flow](../how-to/udp.md#flows).")
             .defaultsTo("1h");
     static final Key<Duration> TENANT_MAXIMUM = Key.of(
                     "tenant-maximum",

@@ -63,7 +63,7 @@ public final class TlsSchema {
     static final Key<Boolean> HTTP2 = Key.of(
                     "http2",
                     ScalarTypes.BOOLEAN,
-                    "Whether clients may use HTTP/2. With false they use HTTP/1.1, and gRPC does not work.")
+                    "Whether clients may use HTTP/2. If false, they use HTTP/1.1, and gRPC does not work.")
             .defaultsTo("true");
     static final Key<Boolean> HTTP3 = Key.of(
                     "http3",

@@ -55,7 +55,7 @@ public enum CoreProblem implements ProblemCode {
             "certificates",
             "A domain has no certificate on {machine}",
             "No certificate covers {domains}, so browsers refuse the connection.",
-            "Add a certificate under certificates in the configuration, or turn on acme.")),
+            "Add a certificate under 'certificates' in the configuration, or turn on acme.")),
     CERTIFICATE_MISSING(
             error("certificate", "The certificate {name} is missing", "", "").withCondition("unusable")),
     CERTIFICATE_NOT_REPLACED(warning(
@@ -152,7 +152,7 @@ public enum CoreProblem implements ProblemCode {
             "link",
             "A link of {machine} is broken",
             "The link between {member} and {other} is broken. Another member relays their cluster messages,"
-                    + " but no requests.",
+                    + " but cannot relay requests.",
             "Check the firewalls and routes between these addresses, in both directions.")),
     SEED_SOURCE_FAILED(warning("cluster", "{machine} cannot read its seeds", "{diagnosis}", "{advice}")),
     SEED_UNREACHABLE(warning("cluster", "{machine} cannot reach its cluster", "{diagnosis}", "{advice}")),

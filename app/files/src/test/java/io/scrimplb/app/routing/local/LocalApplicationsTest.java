@@ -85,7 +85,7 @@ final class LocalApplicationsTest {
                     .extracting(Problem::message)
                     .singleElement()
                     .asString()
-                    .contains("built without the module files"));
+                    .contains("built without the 'files' module"));
         } finally {
             reduced.close();
         }

@@ -35,14 +35,13 @@ public enum FleetProblem implements ProblemCode {
     VIRTUAL_IP_IN_USE(warning(
             "virtual IP",
             "{machine} cannot take the virtual IP",
-            "The virtual IP {address} is left to a host that answers for it on {device} but is not reachable"
-                    + " as a cluster member.",
+            "The virtual IP {address} is already in use on {device} by a host that is not a reachable member of the cluster.",
             "Check the connection to the other load balancers, and make sure that no other host uses the"
                     + " address.")),
     VIRTUAL_IP_NOT_TAKEN(warning(
             "virtual IP",
             "{machine} cannot take the virtual IP",
-            "The virtual IP {address} cannot be taken, so it is left to another load balancer: {error}.",
+            "The virtual IP {address} cannot be assigned here, so another load balancer has to take it: {error}.",
             "")),
     PARENT_NOT_FOUND(warning(
             "parents",
@@ -74,8 +73,8 @@ public enum FleetProblem implements ProblemCode {
     BRANCH_CLIENT_CA(warning(
             "parents",
             "{machine} cannot ask for client certificates",
-            "{application} has client-ca, but only the top of a tree can ask for a certificate. Clients that"
-                    + " connect through the parents get 503.",
+            "{application} sets client-ca, but only the load balancers at the top of a tree can ask for a"
+                    + " certificate. Clients that connect through the parents get 503.",
             "Set that filter at the top of the tree instead.")),
     DATABASE_NOTIFICATIONS_LOST(warning(
             "shared configuration",
@@ -102,8 +101,8 @@ public enum FleetProblem implements ProblemCode {
     DATABASE_COPY_NOT_SAVED(warning(
             "shared configuration",
             "{machine} cannot save the shared configuration",
-            "The last good copy {file} cannot be written ({error}), so a start without the database would"
-                    + " miss changes.",
+            "The last good copy {file} cannot be written ({error}), so recent changes would be missing after"
+                    + " a restart while the database is down.",
             "Check the free space and the permissions of the state directory.")),
     DATABASE_DOCUMENT_INVALID(warning(
             "shared configuration",
@@ -118,10 +117,13 @@ public enum FleetProblem implements ProblemCode {
     SCALING_SUSPENDED(warning(
             "orchestrator",
             "The orchestrator on {machine} cannot scale",
-            "The master neither adds nor removes machines.",
+            "The master has stopped adding and removing machines.",
             "")),
     SCALING_DOWN_SUSPENDED(warning(
-            "orchestrator", "The orchestrator on {machine} cannot scale down", "The master removes no machines.", "")),
+            "orchestrator",
+            "The orchestrator on {machine} cannot scale down",
+            "The master has stopped removing machines.",
+            "")),
     ORCHESTRATOR_IN_MINORITY(warning(
             "orchestrator",
             "The orchestrator on {machine} has no majority",

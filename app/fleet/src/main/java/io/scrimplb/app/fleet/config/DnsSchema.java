@@ -50,8 +50,7 @@ public final class DnsSchema implements ConfigSection {
     static final Key<String> ZONE = Key.of(
             "zone",
             NetworkTypes.EXACT_DOMAIN,
-            "DNS name that resolves to the load balancers, such as lb.example.com. Required with address"
-                    + " or update.");
+            "DNS name that resolves to the load balancers, such as lb.example.com. Required if 'address' or 'update' is set.");
     static final Key<InetSocketAddress> ADDRESS = Key.of(
             "address",
             IP_PORT,
@@ -79,8 +78,7 @@ public final class DnsSchema implements ConfigSection {
     static final Key<DnsConfig.Policy> POLICY = Key.of(
                     "policy",
                     ScalarTypes.choice("policy", DnsConfig.Policy.class),
-                    "round-robin returns the load balancers in turn. weighted prefers those with a higher"
-                            + " weight and more idle CPU.")
+                    "'round-robin' returns the load balancers in turn. 'weighted' prefers those with a higher weight and more idle CPU.")
             .defaultsTo("round-robin");
     static final Key<Integer> RATE_LIMIT = Key.of(
                     "rate-limit",
@@ -90,9 +88,8 @@ public final class DnsSchema implements ConfigSection {
     static final Key<Duration> MAX_STOP_WAIT = Key.of(
                     "max-stop-wait",
                     ScalarTypes.duration(Duration.ZERO, Duration.ofMinutes(10)),
-                    "Maximum time that a stopping load balancer keeps serving after its removal from DNS,"
-                            + " while it waits for the TTL to expire. Set it on the load balancers that have address"
-                            + " or update set.")
+                    "Maximum time that a stopping load balancer keeps serving after its removal from DNS, while it"
+                            + " waits for the TTL to expire. Set it on the load balancers on which dns.address or dns.update is configured.")
             .defaultsTo("12s");
     static final Key<Boolean> HAND_OUT = Key.of(
                     "hand-out",

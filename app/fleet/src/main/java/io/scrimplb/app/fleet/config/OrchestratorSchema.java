@@ -45,7 +45,7 @@ public final class OrchestratorSchema implements ConfigSection {
             "Metric to watch, averaged over the machines: cpu or memory in percent, requests per second,"
                     + " or bandwidth in Mbit/s. p99 is the latency of the slowest machine, in ms.");
     private static final Key<String> QUERY = Key.of(
-            "query", ScalarTypes.TEXT, "PromQL query that returns a single value. Use either this key or metric.");
+            "query", ScalarTypes.TEXT, "PromQL query that returns a single value. Use either this key or 'metric'.");
     private static final Key<Double> ABOVE = Key.of(
                     "above", NUMBER, "A machine is added if the value of any rule is above this threshold.")
             .mandatory();
@@ -67,8 +67,8 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<Path> COMMAND = Key.of(
             "command",
             ScalarTypes.FILE,
-            "For command: the program to run. Its arguments are add or remove, the machine name, and the"
-                    + " master's term number.");
+            "For 'command': the program to run. Its arguments are 'add' or 'remove', the machine name, and"
+                    + " the master's term number.");
     private static final Key<URI> URL = Key.of(
             "url",
             ScalarTypes.URL,
@@ -98,7 +98,7 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<List<Values>> RULES = Key.of(
             "rules",
             new ListType<>("rules", ObjectType.optional(METRIC, QUERY, ABOVE, BELOW)),
-            "When to add and remove machines. Without rules, the number of machines is kept at min.");
+            "When to add and remove machines. Without rules, the number of machines is kept at 'min'.");
     private static final Key<Values> ACTUATOR = Key.of(
             "actuator",
             ObjectType.optional(TYPE, START, COMMAND, URL, TOKEN, REGION, SIZE, IMAGE, SSH_KEYS, NETWORK),
@@ -141,7 +141,7 @@ public final class OrchestratorSchema implements ConfigSection {
                     "Only reports scaling decisions as events, without carrying them out.")
             .defaultsTo("false");
     private static final Key<URI> PROMETHEUS =
-            Key.of("prometheus", ScalarTypes.URL, "Prometheus server that evaluates the queries in rules.");
+            Key.of("prometheus", ScalarTypes.URL, "Prometheus server that evaluates the queries in 'rules'.");
 
     static final Key<Values> ORCHESTRATOR = Key.of(
             "orchestrator",

@@ -43,8 +43,8 @@ public final class VirtualIpSchema implements ConfigSection {
     static final Key<Path> HOOK = Key.of(
             "hook",
             ScalarTypes.FILE,
-            "Program that moves a floating IP at your hosting provider. Its arguments are take or release,"
-                    + " followed by the addresses.");
+            "Program that moves a floating IP at your hosting provider. Its arguments are 'take' or"
+                    + " 'release', followed by the addresses.");
     static final Key<Integer> PRIORITY = Key.of(
                     "priority",
                     ScalarTypes.integer(1, 255),

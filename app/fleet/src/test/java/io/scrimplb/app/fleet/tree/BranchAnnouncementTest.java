@@ -114,7 +114,7 @@ class BranchAnnouncementTest {
         assertThat(leaf.announcement().problems())
                 .singleElement()
                 .asString()
-                .contains("shop has client-ca", "at the top");
+                .contains("shop sets client-ca", "at the top");
     }
 
     @Test

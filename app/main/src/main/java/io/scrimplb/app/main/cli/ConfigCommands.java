@@ -73,7 +73,7 @@ record ConfigCommands(CommandContext context) {
                 "",
                 "Example:  SCRIMP_PORT=9990 scrimp config show -c scrimp.json");
         ConfigFlags flags = new ConfigFlags(spec)
-                .withJoin("Load balancer to join, as for lb and backend. Repeatable")
+                .withJoin("Load balancer to join, as for 'scrimp lb' and 'scrimp backend'. Repeatable")
                 .withApplications()
                 .withAcme()
                 .withDocker()

@@ -41,8 +41,8 @@ record ConfigSetCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "set",
-                "Saves flags of lb or backend in the configuration file.\nThe file keeps its comments and its other"
-                        + " settings, and is changed only if the result is valid.",
+                "Saves flags of 'scrimp lb' or 'scrimp backend' in the configuration file.\nThe file keeps its"
+                        + " comments and its other settings, and is changed only if the result is valid.",
                 "",
                 "Example:  scrimp config set lb --acme me@example.com --docker",
                 "",
@@ -109,7 +109,7 @@ record ConfigSetCommand(CommandContext context) {
                             + " backend'");
         }
         if (flags.acme().isPresent() && request.role().orElseThrow() == Role.BACKEND) {
-            throw new CommandFailure(ExitCode.USAGE, "--acme is a flag of lb, not of backend");
+            throw new CommandFailure(ExitCode.USAGE, "--acme applies only to a load balancer");
         }
     }
 

@@ -232,7 +232,8 @@ final class TokenCreateCommand {
             context.err()
                     .println("Warning: without --domains, "
                             + (claims.isOperator()
-                                    ? "and without --ports, the holder counts as one of your own machines: it can serve every application, and gets its settings."
+                                    ? "and without --ports, the holder counts as one of your own machines: it can serve any"
+                                            + " application, and the settings stored for that application apply."
                                     : "the token can claim any domain on its ports that is not already taken.")
                             + " If the token is for someone else, use --domains.");
         }

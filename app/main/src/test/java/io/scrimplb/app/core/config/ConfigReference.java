@@ -21,10 +21,10 @@ final class ConfigReference {
             `scrimp validate -c FILE` checks a file. `scrimp config show` prints each value and where it comes from.
 
             Begin with the keys of an [application](#application) and of the [load balancer](#load-balancer-config). The [top level](#top-level) \
-            is about the cluster. One machine needs nothing of [Larger fleets](#larger-fleets).
+            is about the cluster. On a single machine, you can skip [Larger fleets](#larger-fleets).
 
             An environment variable can set each key outside of lists: `SCRIMP_` and its path in upper case, with `_` for `-` and `.`, such as \
-            `SCRIMP_LOAD_BALANCER_CONFIG_ACME_EMAIL`. With `_FILE` at its end, it names a file that has the value. Flags override variables, and \
+            `SCRIMP_LOAD_BALANCER_CONFIG_ACME_EMAIL`. Append `_FILE` to the name to read the value from a file. Flags override variables, and \
             variables override the file.
             """;
 

@@ -83,7 +83,7 @@ final class UdpApplicationTest {
         assertThat(lb.admin("GET /api/v1/explain?url=tcp://127.0.0.1:" + port, "")
                         .body())
                 .contains("no listener is open", "Use udp://");
-        assertThat(lb.admin("GET /api/v1/doctor", "").body()).contains("No problem is known for vpn");
+        assertThat(lb.admin("GET /api/v1/doctor", "").body()).contains("No problem was found with vpn");
 
         application.close();
         awaitText("/api/v1/status", "port-closed");
@@ -111,7 +111,7 @@ final class UdpApplicationTest {
     void anApplicationOfThisMachineCannotHaveItsOwnListenPort() throws Exception {
         assertThat(lb.admin("POST /api/v1/local-applications", "{'application': 'vpn=" + port + "/udp@" + port + "'}")
                         .body())
-                .contains("cannot both have port " + port + "/udp");
+                .contains("cannot both use port " + port + "/udp");
     }
 
     @Test

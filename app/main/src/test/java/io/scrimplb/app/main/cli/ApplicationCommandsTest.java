@@ -473,12 +473,12 @@ class ApplicationCommandsTest {
 
         assertThat(scrimp("remove", "blog"))
                 .startsWith("1 ")
-                .contains("still served afterwards, using the definition in --app");
+                .contains("will continue to be served from the definition in --app");
         assertThat(scrimp("remove", "shop"))
                 .startsWith("1 ")
-                .contains("still served afterwards, using the definition in another file");
-        assertThat(scrimp("remove", "--yes", "shop")).startsWith("0 ").contains("still served");
-        assertThat(scrimp("remove", "shop")).startsWith("0 ").doesNotContain("still served");
+                .contains("will continue to be served from the definition in another file");
+        assertThat(scrimp("remove", "--yes", "shop")).startsWith("0 ").contains("will continue to be served");
+        assertThat(scrimp("remove", "shop")).startsWith("0 ").doesNotContain("will continue to be served");
     }
 
     @Test

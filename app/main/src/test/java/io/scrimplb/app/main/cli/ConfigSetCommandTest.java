@@ -113,7 +113,7 @@ class ConfigSetCommandTest {
         "lb --join 10.0.0.1, 3, would be replaced by --join HOST",
         "lb --acme new@example.com, 3, SCRIMP_LOAD_BALANCER_CONFIG_ACME_EMAIL",
         "lb --join scrimp-invite-abc, 2, only once",
-        "backend --acme me@example.com, 2, a flag of lb",
+        "backend --acme me@example.com, 2, applies only to a load balancer",
         "lb, 2, nothing to save",
         "proxy --docker, 2, lb or backend"
     })

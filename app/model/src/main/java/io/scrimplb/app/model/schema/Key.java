@@ -43,7 +43,7 @@ public record Key<T>(
                 required,
                 secret,
                 protects,
-                doc + " Default: " + name + " of the load balancer.",
+                doc + " Default: the load balancer's '" + name + "' setting.",
                 aliases);
     }
 

@@ -51,7 +51,7 @@ public enum DoctorFinding implements ProblemCode {
             "ports",
             "This machine listens on UDP {ports}.",
             "Allow UDP in the firewalls of this machine and its network, and test with a real client.")),
-    PEER_NOT_RESPONDING(unknown("ports", "{peer} does not answer, so it is unknown which ports it can reach.", "")),
+    PEER_NOT_RESPONDING(unknown("ports", "{peer} does not answer, so the ports could not be tested from there.", "")),
     PORTS_FILTERED(error(
             "ports",
             "{peer} cannot reach {ports}",
@@ -68,8 +68,8 @@ public enum DoctorFinding implements ProblemCode {
     HTTP3_NOT_VERIFIED(unknown(
             "ports",
             "UDP port {port} (HTTP/3) is open here, but no client from the Internet has reached it since" + " startup.",
-            "If this remains so after browsers have visited, allow UDP to this port in the firewalls of this"
-                    + " machine and its network.")),
+            "If this does not change after browsers have visited the site, allow UDP to this port in the"
+                    + " firewalls of this machine and its network.")),
     HTTP3_BLOCKED(warning(
             "ports",
             "{peer} cannot reach UDP port {port} (HTTP/3)",
@@ -126,12 +126,12 @@ public enum DoctorFinding implements ProblemCode {
             "There is no application yet",
             "The load balancer has nothing to serve.",
             "Run 'scrimp add NAME=PORT,DOMAIN', or start a backend on another machine.")),
-    NO_APPLICATIONS_OFFERED(warning(
-            "applications",
-            "There is no application yet",
-            "This backend has nothing to offer.",
-            "Define an application with --app NAME=PORT, under applications in the configuration, or in a"
-                    + " file in apps.d.")),
+    NO_APPLICATIONS_OFFERED(
+            warning(
+                    "applications",
+                    "There is no application yet",
+                    "This backend has nothing to offer.",
+                    "Define an application with --app NAME=PORT, under 'applications' in the configuration, or in a file in apps.d.")),
     APPLICATIONS_LISTENING(passed("applications", "{count} of {total} accept connections.")),
     APPLICATIONS_LISTENING_OR_ASLEEP(
             passed("applications", "{count} of {total} accept connections, or will when they are needed.")),
@@ -139,8 +139,7 @@ public enum DoctorFinding implements ProblemCode {
     APPLICATION_ASLEEP(passed("applications", "{application} is stopped on purpose and was not checked.")),
     UDP_APPLICATIONS_NOT_VERIFIED(unknown(
             "applications",
-            "No problem is known for {applications}, but only a real client can tell whether a UDP"
-                    + " application answers.",
+            "No problem was found with {applications}, but only a real client can tell whether a UDP application answers.",
             "")),
     ADVERTISED_PORT_CLOSED(error(
             "applications",
@@ -158,11 +157,12 @@ public enum DoctorFinding implements ProblemCode {
             "auth",
             "This load balancer found no way to bypass authentication. Run 'scrimp doctor' on the backends to"
                     + " check their ports too.")),
-    AUTH_SHARED_ENDPOINT(warning(
-            "auth",
-            "{application} can be reached without auth",
-            "{other} has the same endpoint and does not require authentication.",
-            "Give both the same auth, or merge them into one application and exempt paths with unless.")),
+    AUTH_SHARED_ENDPOINT(
+            warning(
+                    "auth",
+                    "{application} can be reached without auth",
+                    "{other} has the same endpoint and does not require authentication.",
+                    "Give both the same 'auth' filter, or merge them into one application and exempt paths with an 'unless' condition.")),
     AUTH_PUBLIC_ENDPOINT(warning(
             "auth",
             "{application} can be reached without auth",
@@ -198,7 +198,7 @@ public enum DoctorFinding implements ProblemCode {
             "dns",
             "A domain points elsewhere",
             "DNS does not point to a load balancer for {domains}.",
-            "Point the record to {address}, unless the current address is a proxy of yours.")),
+            "Point the record to {address}, unless the current address belongs to a proxy that you use.")),
     DNS_NOT_VERIFIED(unknown(
             "dns",
             "DNS cannot be verified for {domains}, because the load balancers know only their private" + " addresses.",

@@ -17,7 +17,7 @@ public enum MonitoringProblem implements ProblemCode {
             "webhook",
             "Alerts do not reach {name}",
             "The webhook refused an alert with {response}. The alert is not sent again.",
-            "Check the url, format and token under alerts in the configuration.")),
+            "Check 'url', 'format' and 'token' under 'alerts' in the configuration.")),
     WEBHOOK_UNAVAILABLE(warning(
             "webhook",
             "Alerts do not reach {name}",
@@ -25,7 +25,7 @@ public enum MonitoringProblem implements ProblemCode {
             "Check that the webhook is running and reachable.")),
     TOO_MANY_ALERTS(warning(
             "alerts",
-            "{group} has too many problems for an alert each",
+            "{group} has too many problems to send a separate alert for each",
             "Further problems of this kind share this alert.",
             "Run 'scrimp status' to list them.")),
     BALANCER_STATUS_MISSING(warning(

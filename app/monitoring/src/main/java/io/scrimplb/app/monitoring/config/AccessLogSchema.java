@@ -14,7 +14,7 @@ public final class AccessLogSchema implements ConfigSection {
     static final Key<AccessLogConfig.Format> FORMAT = Key.of(
             "format",
             ScalarTypes.choice("format", AccessLogConfig.Format.class),
-            "Format of the log lines. off disables the log. Default: json if target is set, otherwise off.");
+            "Format of the log lines. 'off' disables the log. Default: json if target is set, otherwise off.");
     private static final ScalarType<Optional<Path>> STDOUT_OR_FILE = new ScalarType<>(
             "stdout or file",
             text -> text.equals("stdout") ? Optional.empty() : Optional.of(ScalarTypes.FILE.parse(text)));
@@ -27,7 +27,7 @@ public final class AccessLogSchema implements ConfigSection {
             "Size at which the log file is rotated. The old file is renamed with the suffix .1. Default:"
                     + " no limit.");
     static final Key<Integer> KEEP = Key.of(
-                    "keep", ScalarTypes.integer(1, 1_000), "Number of old files to keep with max-size.")
+                    "keep", ScalarTypes.integer(1, 1_000), "Number of old files to keep when the log is rotated.")
             .defaultsTo("5");
     static final Key<Values> ACCESS_LOG =
             Key.of("access-log", ObjectType.implied(FORMAT, TARGET, MAX_SIZE, KEEP), "The access log.");

@@ -25,7 +25,8 @@ class ProblemIncidentsTest {
     private static final Reporters NOBODY = new Reporters(Map.of(), Set.of());
     private static final Duration AFTER = Duration.ofMinutes(1);
 
-    private static final String OTHERS = "application (others of *.evil.test) has too many problems for an alert each";
+    private static final String OTHERS =
+            "application (others of *.evil.test) has too many problems to send a separate alert for each";
 
     private final ProblemIncidents incidents = new ProblemIncidents();
     private final IncidentTable table = new IncidentTable();

@@ -113,8 +113,8 @@ public final class Readiness implements MembershipEvents, Feature {
         problem.check();
         isolation
                 .get()
-                .ifPresent(
-                        why -> log.info("not ready for clients yet: no announced application is known, and {}", why));
+                .ifPresent(why ->
+                        log.info("not ready for clients yet: no backend has announced an application, and {}", why));
     }
 
     /** Restarts the wait for announcements when the first other member is found, which may be long after startup. */
@@ -178,7 +178,7 @@ public final class Readiness implements MembershipEvents, Feature {
         boolean waits = !settled && nanoTime.getAsLong() - startedNanos <= limit(ISOLATION_NANOS);
         Optional<ClusterProblem> isolated = waits ? isolation.get() : Optional.empty();
         if (isolated.isPresent()) {
-            return List.of("no announced application is known, and " + isolated.get());
+            return List.of("no backend has announced an application, and " + isolated.get());
         }
         // Once true, 'settled' stays true, so that a backend that joins later does not make the load balancer unready.
         settled = settled || answered.getAsBoolean() || hasAskedLongEnough();

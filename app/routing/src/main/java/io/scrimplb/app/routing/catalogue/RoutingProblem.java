@@ -80,7 +80,7 @@ public enum RoutingProblem implements ProblemCode {
             "{name} cannot be reached",
             "{endpoint} cannot be reached. Its machine appears to be behind a NAT, because it has the address"
                     + " {address} but connects from {source}.",
-            "Set tunnel to auto on that machine, or forward the port and set advertise-address.")),
+            "Set 'tunnel' to 'auto' on that machine, or forward the port and set advertise-address.")),
     ENDPOINT_TUNNEL_GONE(error(
             Subject.APPLICATION,
             "{name} cannot be reached",
@@ -111,12 +111,12 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} is unhealthy",
             "{endpoint} fails its health check: {error}.",
-            "Fix the application, or correct its health setting if the check is wrong.")),
+            "Fix the application, or correct its 'health' setting if the check is wrong.")),
     ALL_ENDPOINTS_UNHEALTHY(error(
             Subject.APPLICATION,
             "{name} is unhealthy",
             "{endpoint} fails its health check: {error}. It is used anyway, because no endpoint is healthy.",
-            "Fix the application, or correct its health setting if the check is wrong.")),
+            "Fix the application, or correct its 'health' setting if the check is wrong.")),
     ENDPOINT_NOT_STARTED(error(
             Subject.APPLICATION,
             "{name} could not be started",
@@ -140,8 +140,8 @@ public enum RoutingProblem implements ProblemCode {
     ENDPOINT_SENDS_SURPLUS(warning(
                     Subject.APPLICATION,
                     "{name} sends more than its responses declare",
-                    "{endpoint} sent surplus bytes after the end of a response, which another client could have"
-                            + " received. Its connections will not be reused for the next {minutes} minutes.",
+                    "{endpoint} sent surplus bytes after the end of a response, and those bytes could have reached"
+                            + " another client. Its connections will not be reused for the next {minutes} minutes.",
                     "Fix the application: Content-Length must count bytes rather than characters, a response to HEAD"
                             + " must have no body, and the body of each request must be read. Until then, set reuse-connections:"
                             + " false for it.")
@@ -179,7 +179,7 @@ public enum RoutingProblem implements ProblemCode {
     APPLICATION_OVERLOADED(error(
                     Subject.APPLICATION,
                     "Requests to {name} fail",
-                    "The application receives more requests than it may handle at once ({cause}).",
+                    "The application receives more requests than it is allowed to handle at once ({cause}).",
                     "Add an endpoint, or raise max-in-flight.")
             .withCondition(Problem.FAILING)),
     REQUESTS_NOT_FORWARDED(error(
@@ -213,7 +213,7 @@ public enum RoutingProblem implements ProblemCode {
     DIRECTORIES_UNSUPPORTED(error(
             Subject.APPLICATION,
             "{name} cannot be served",
-            "{machine} cannot serve {directory}, because Scrimp was built without the module files.",
+            "{machine} cannot serve {directory}, because Scrimp was built without the 'files' module.",
             "Install a complete build.")),
     CONNECTIONS_NOT_ACCEPTED(error(
             Subject.APPLICATION,
@@ -243,7 +243,7 @@ public enum RoutingProblem implements ProblemCode {
     LOCAL_CONNECTION_LIMIT(warning(
             "files and sockets",
             "{machine} is refusing connections to files and sockets",
-            "Most of the {limit} connections that fit into memory are in use.",
+            "Most of the {limit} connections that the available memory allows are in use.",
             "Give this process a larger heap.")),
     BACKEND_NOT_RESPONDING(warning(
                     "backend",
@@ -280,7 +280,7 @@ public enum RoutingProblem implements ProblemCode {
     BALANCER_ISOLATED(error(
             "seeds",
             "{machine} cannot find its cluster",
-            "This load balancer is alone and knows no announced application.",
+            "This load balancer is alone, and no backend has announced an application to it.",
             "")),
     CLUSTER_OPEN(error(
                     "cluster-secret",
@@ -348,7 +348,7 @@ public enum RoutingProblem implements ProblemCode {
             "The tunnel of {name} was refused",
             "Its applications are not served, because a load balancer accepts at most {limit} tunnels, and at"
                     + " most {token-limit} from join tokens with the same rights.",
-            "Set tunnel to off on backends in a private network, and then restart this backend.")),
+            "Set 'tunnel' to 'off' on backends in a private network, and then restart this backend.")),
     TOO_MANY_PROBLEMS(warning(
                     "list",
                     "There are too many problems to list",

@@ -115,7 +115,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                             .details()));
         }
         if (!others.isEmpty()) {
-            notes.add("it shares its requests with other endpoints of that name; scrimp status lists them");
+            notes.add(
+                    "requests are shared with other endpoints that have the same application name; 'scrimp status' lists them");
         }
         return new Placement(
                 number,
@@ -139,18 +140,20 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             boolean waits = applications.waitsForRemoval(entry.name());
             letsIn |= waits;
             if (waits) {
-                lines.add("the earlier protection of " + entry.name()
-                        + " ends, so the endpoints that were excluded for having other filters now receive requests");
+                lines.add(
+                        "the earlier protection of " + entry.name()
+                                + " ends, so the endpoints that were excluded for having different filters now receive requests");
             } else if (applications.closed().closesRoutes(entry)) {
                 lines.add("the paths of " + entry.name()
-                        + " are no longer closed, so other applications get their requests");
+                        + " are no longer closed, so other applications can now receive requests for those paths");
             } else {
                 lines.add("the earlier protection of " + entry.name()
-                        + " ends, so an older container with other filters can serve it again");
+                        + " ends, so an older container with different filters can serve it again");
             }
             if (applications.closed().hasUnreadableDefinition(entry)) {
                 lines.add(
-                        "its definition still cannot be used, and will close them again at the next restart or change: correct it or delete it");
+                        "its definition still cannot be used, so its paths will be closed again at the next restart or"
+                                + " change; correct or delete the definition");
             }
         }
         Effects effects = removals.isEmpty() ? Effects.NONE : tried(member, facts, inquiry, removals);

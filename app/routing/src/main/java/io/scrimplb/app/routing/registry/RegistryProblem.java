@@ -20,7 +20,7 @@ public enum RegistryProblem implements ProblemCode {
             leftOut("The endpoint on {source} is left out.", "Check {setting} and application-port on that machine.")),
     ENDPOINT_ADDRESS_REFUSED(leftOut(
             "The endpoint on {source} is left out.",
-            "Use an address that this load balancer can reach, or set tunnel to on for that backend.")),
+            "Use an address that this load balancer can reach, or set 'tunnel' to 'on' for that backend.")),
     ADDRESS_NOT_NUMERIC(leftOut("The announced address is not an IP address.", "")),
     ADDRESS_PORT_INVALID(leftOut("The announced port {port} does not exist.", "")),
     ADDRESS_LINK_LOCAL(leftOut("The address {address} is link-local.", "")),
@@ -34,7 +34,7 @@ public enum RegistryProblem implements ProblemCode {
             leftOut("The address {address} leads to this load balancer's own host, not to the backend.", "")),
     ADDRESS_NEEDS_TUNNEL(leftOut(
             "The address {address} leads to this load balancer's own host, not to the backend.",
-            "To reach a loopback address of a backend, set tunnel to auto there.")),
+            "To reach a loopback address of a backend, set 'tunnel' to 'auto' there.")),
     ADDRESS_NOT_PROVEN(leftOut(
             "The backend announces {address} but connects from {origin}, and its join token does not name"
                     + " the announced address.",
@@ -55,17 +55,17 @@ public enum RegistryProblem implements ProblemCode {
             "The definition from {source} has no application-port, and no filter that responds to all requests.",
             "Add one of the two.")),
     ENDPOINT_IS_LISTENER(leftOut(
-            "The endpoint on {source} is left out, because it uses port {port} of this host, which this"
-                    + " load balancer itself listens on.",
+            "The endpoint on {source} is left out, because it uses port {port} of this host, where the load"
+                    + " balancer itself is listening.",
             "Give the application another port.")),
     REWRITE_HOST_NOT_ALLOWED(leftOut(
-            "{source} rewrites the host to {host}, which it may not use, so its endpoint is left out.",
+            "{source} rewrites the host to {host}, which it is not allowed to use, so its endpoint is left out.",
             "Use a domain that its join token allows, or use localhost with \"tunnel\": \"on\".")),
     BACKEND_CA_INVALID(leftOut(
-            "{source} names a ca for backend-tls that {error}, so its endpoint is left out.",
+            "{source} names a CA for backend-tls that {error}, so its endpoint is left out.",
             "Correct the CA file on that machine.")),
     FILTERS_INVALID(leftOut(
-            "{source} sets {error}. Its endpoint is left out, because the filters may be meant to protect it.",
+            "{source} sets {error}. Its endpoint is left out, because the filters may be needed to protect the application.",
             "Correct the filters, or upgrade this load balancer.")),
     SETTING_INVALID(ignored(
             "{source} sets {error}. This load balancer's default is used instead.",
@@ -75,8 +75,8 @@ public enum RegistryProblem implements ProblemCode {
                     + " s), so the maximum is used.",
             "Shorten the timeouts.")),
     HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
-            "{source} sets include-subdomains of hsts but may not claim all subdomains, so the header is"
-                    + " sent without that directive.",
+            "{source} sets hsts.include-subdomains but is not allowed to claim all subdomains, so the header"
+                    + " is sent without that directive.",
             "Remove include-subdomains.")),
     PATH_IS_PATTERN(leftOut(
             "{source} claims the pattern {pattern}, but paths are plain prefixes. Its endpoint is left out.",
@@ -87,8 +87,8 @@ public enum RegistryProblem implements ProblemCode {
             "Remove the path, or serve it from static-backends of the load balancer.")),
     DOMAINS_INVALID(notRouted("{source} claims invalid domains: {domains}.", "Correct the domains.")),
     DOMAINS_MISSING(leftOut(
-            "{source} offers the application as tls without domains, so its connections cannot be told"
-                    + " apart from others.",
+            "{source} offers the application with protocol 'tls' but without domains, so its connections"
+                    + " cannot be told apart from others.",
             "Add its domains, or use the protocol tcp.")),
     DOMAINS_NOT_ALLOWED(notRouted(
             "{source} claims {domains}, which is not in allowed-domains of this load balancer.",
@@ -108,38 +108,39 @@ public enum RegistryProblem implements ProblemCode {
             "Use another listen-port or another token.")),
     LISTEN_PORT_REDIRECTS(notRouted("The requested port {port} only redirects to https.", "")),
     WHOLE_PORT_NOT_IN_TOKEN(notRouted(
-            "{source} offers the application as {protocol}, which takes all of port {port}, but its join"
-                    + " token allows only {domains}.",
+            "{source} offers the application as {protocol}, which needs exclusive use of port {port}, but"
+                    + " its join token allows only {domains}.",
             "Use a token with --ports {port}.")),
     WHOLE_PORT_IS_SHARED(notRouted(
-            "{source} offers the application as {protocol}, which takes all of port {port}, but its join"
-                    + " token allows only {domains}.",
+            "{source} offers the application as {protocol}, which needs exclusive use of port {port}, but"
+                    + " its join token allows only {domains}.",
             "Use a port other than 80 and 443.")),
     TREE_LOOP(leftOut(
             "{source} is left out, because it would create a loop ({path} > here).",
-            "Remove the setting parents from one of these load balancers.")),
+            "Remove the 'parents' setting from one of these load balancers.")),
 
     // Invalid names and exceeded limits.
     APPLICATION_NAME_INVALID(ofMember(
             "The application with the invalid name '{application}' is left out.",
             "Use up to 64 letters, digits, dots, underscores and hyphens.")),
     APPLICATION_NAME_AMBIGUOUS(ofMember(
-            "Applications of different owners have the same name and domain, so these are left out: {applications}.",
+            "Applications that belong to different owners have the same name and domain, so these are left out: {applications}.",
             "Rename them.")),
     TOO_MANY_APPLICATIONS(ofMember(
             "Application {application} is left out, because the limit of {limit} applications has been reached.",
             "Remove applications that are no longer needed.")),
     TOO_MANY_TENANT_APPLICATIONS(ofMember(
-            "A member with a join token may have {limit} applications, so {count} are left out: {applications}.",
+            "A member with a join token may have at most {limit} applications, so {count} are left out: {applications}.",
             "Announce fewer applications.")),
     NO_ROOM_FOR_APPLICATIONS(ofMember(
-            "The member offers {count} more applications than there is room for. These are left out: {applications}.",
+            "The member offers {count} more applications than the load balancer has room for. These are left"
+                    + " out: {applications}.",
             "Announce fewer applications, or raise limits.memory of the load balancer.")),
     NO_ROOM_FOR_ENDPOINTS(leftOut(
-            "{source} offers more endpoints than there is room for, so only {count} are used.",
+            "{source} offers more endpoints than the load balancer has room for, so only {count} are used.",
             "Announce fewer endpoints.")),
     NO_ROOM_FOR_DOMAINS(notRouted(
-            "{source} claims more names than there is room for, so {domain} and {count} more are left out.",
+            "{source} claims more names than the load balancer has room for, so {domain} and {count} more are left out.",
             "Announce fewer domains or paths.")),
     TOO_MANY_VERSIONS(leftOut(
             "{source} offers more than {limit} versions, and the additional ones are left out.",
@@ -158,7 +159,8 @@ public enum RegistryProblem implements ProblemCode {
             "{source} offers the application with different routes, and only some of them are used.",
             "Give all its endpoints the same domains, paths and listen-port.")),
     PROTOCOLS_DIFFER(leftOut(
-            "{source} is left out, because it offers the application as {offered} while it is in use as {protocol}.",
+            "{source} is left out, because it offers the application as {offered}, but the application is"
+                    + " already served as {protocol}.",
             "Use the same protocol everywhere.")),
     SETTINGS_DIFFER(warning(
             Subject.APPLICATION,
@@ -169,10 +171,11 @@ public enum RegistryProblem implements ProblemCode {
             "{source}{endpoint} is left out, because its filters differ from those of"
                     + " {other}{other-endpoint}, which are in force.",
             "Give both the same filters, or give one of them another application name.")),
-    APPLICATION_OF_OTHER_OWNER(leftOut(
-            "{source} is left out, because the application belongs to {owner} and has domains or ports that"
-                    + " this backend's token does not allow.",
-            "Give the application its own name and domains, or join with a token that names them all.")),
+    APPLICATION_OF_OTHER_OWNER(
+            leftOut(
+                    "{source} is left out, because the application belongs to {owner} and has domains or ports that"
+                            + " this backend's token does not allow.",
+                    "Give the application its own name and domains, or join with a token that lists all of those domains and ports.")),
     SETTINGS_NOT_FOR_TENANT(ignored(
             "The application is served without the settings of applications/{application}, because that"
                     + " name belongs to the operator.",
@@ -180,61 +183,59 @@ public enum RegistryProblem implements ProblemCode {
     NO_VERSION_MAY_SERVE(error(
             Subject.APPLICATION,
             "{name} has no usable version",
-            "No version may serve, so clients get 503: {state}.",
-            "Start a version that may serve, or promote one.")),
+            "No version is allowed to receive requests, so clients get 503: {state}.",
+            "Start a version that is allowed to receive requests, or promote one.")),
 
     // Problems with the filters that protect an application. The two PROTECTED_UNTIL_* codes only say how to let an
     // excluded endpoint serve. One of the next three codes is attached as the cause, and says why it was excluded.
-    PROTECTED_UNTIL_PROMOTED(
-            leftOut("", "To put the filters of this version in force, run 'scrimp promote {name} {version}'.")),
+    PROTECTED_UNTIL_PROMOTED(leftOut("", "To apply this version's filters, run 'scrimp promote {name} {version}'.")),
     PROTECTED_UNTIL_REMOVED(leftOut("", "If the protected backends are gone for good, run 'scrimp remove {name}'.")),
     PROTECTION_DIFFERS(leftOut(
             "{source} is left out, because its filters differ from those that protect the application.",
             "Give it the same filters, or another application name.")),
     CONTAINER_IS_OLDER(leftOut(
-            "{source} is left out, because its container is older than the one that protects the"
-                    + " application and has different filters.",
-            "Start the newer container, or create this one again.")),
+            "{source} is left out, because its container is older than the one that set the application's"
+                    + " protection, and the two have different filters.",
+            "Start the newer container, or recreate this one.")),
     CONTAINER_SEEMS_OLDER(leftOut(
-            "{source} is left out, because its container is older than the one that protects the"
-                    + " application and has different filters.",
-            "Start the newer container, or make sure that the machine's clock is right and then create this"
-                    + " one again.")),
+            "{source} is left out, because its container is older than the one that set the application's"
+                    + " protection, and the two have different filters.",
+            "Start the newer container, or make sure that the machine's clock is right and then recreate this one.")),
     CLOSED_APPLICATION_GONE(closed("Define the application again, or")),
     CLOSED_DEFINITION_INVALID(closed("Correct the definition, or delete it and")),
     ROUTE_WAS_PROTECTED(notRouted(
             "The route {route} answers 503, because it was protected or its definition could not be read.", "")),
     ROUTE_DEFINITION_INVALID(notRouted("The route {route} answers 503, because its definition cannot be used.", "")),
     ROUTE_DOMAIN_UNREADABLE(notRouted(
-            "A domain in the definition could not be read, so clients get 503 on every site that it may have"
-                    + " meant ({sites}).",
+            "A domain in the definition could not be read, so clients get 503 on every site that the domain"
+                    + " might refer to ({sites}).",
             "")),
     TOO_MANY_CLOSED_PATHS(warning(
                     Subject.APPLICATION,
                     "The paths of {name} would not stay closed",
-                    "The limit of closed paths is reached, so another application could get the requests for"
+                    "The limit on closed paths has been reached, so another application could get the requests for"
                             + " {applications} during an outage.",
                     "Run 'scrimp remove' for applications that are gone.")
             .withCondition("unrecorded")),
-    PORT_OPEN_TO_ALL(warning(
-            Subject.APPLICATION,
-            "{name} is open to everyone",
-            "Port {port} is open to all clients, and on {source} their connections appear to come from"
-                    + " localhost. This is unsafe if the application trusts local connections.",
-            "Restrict access with the filter allow, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant"
-                    + " to be public.")),
-    UDP_PORT_MAY_AMPLIFY(warning(
-            Subject.APPLICATION,
-            "{name} is open to everyone",
-            "Port {port} is open to all clients, so attackers can flood others with its responses by"
-                    + " forging the sender address.",
-            "Restrict access with the filter allow, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant"
-                    + " to be public.")),
+    PORT_OPEN_TO_ALL(
+            warning(
+                    Subject.APPLICATION,
+                    "{name} is open to everyone",
+                    "Port {port} is open to all clients, and the application on {source} sees every connection as"
+                            + " coming from localhost. This is unsafe if the application trusts local connections.",
+                    "Restrict access with the 'allow' filter, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to be public.")),
+    UDP_PORT_MAY_AMPLIFY(
+            warning(
+                    Subject.APPLICATION,
+                    "{name} is open to everyone",
+                    "Port {port} is open to all clients, so attackers can forge the sender address and use its"
+                            + " responses to flood other hosts.",
+                    "Restrict access with the 'allow' filter, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to be public.")),
     AUTH_LOGIN_UNUSABLE(
-            lockedOut("The filter auth {error}, so clients of {domains} get 503.", "To fix this, {remedy}.")),
+            lockedOut("The 'auth' filter {error}, so clients of {domains} get 503.", "To fix this, {remedy}.")),
     AUTH_NEEDS_HTTP(lockedOut(
-            "The filter auth cannot inspect the connections of this application, so they are closed.",
-            "Use the protocol http, or exempt its domains with unless.")),
+            "The 'auth' filter cannot inspect the connections of this application, so they are closed.",
+            "Use the protocol http, or exempt its domains with an 'unless' condition.")),
     AUTH_CONDITION_READS_SECRET(lockedOut(
             "A condition inspects cookies or passwords that are hidden from tenants, so clients get 503.",
             "Remove the condition on Cookie or Authorization.")),
@@ -253,8 +254,8 @@ public enum RegistryProblem implements ProblemCode {
                     + " redirected to https.",
             "Allow the port on the load balancer.")),
     PLAIN_HTTP_EXPOSES_LOGIN(ignored(
-            "The setting plain-http would expose a login or password of the operator in clear text, so"
-                    + " clients are redirected to https.",
+            "The setting plain-http would expose the operator's login or password in clear text, so clients"
+                    + " are redirected to https.",
             "Remove plain-http.")),
     PLAIN_HTTP_ON_SHARED_HOST(ignored(
             "The setting plain-http does not apply to {domains}, where another owner also has an"
@@ -264,28 +265,29 @@ public enum RegistryProblem implements ProblemCode {
     // Reasons why a requested route is not granted; see Obstacle.
     ROUTE_TAKEN(lostClaim("application {holder} claimed it first.", "Give one of them another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
-            "it is kept for the protected application {holder}.",
+            "that route is reserved for the protected application {holder}.",
             "Use another domain or path, or run 'scrimp remove {holder}' if that application is gone.")),
     ROUTE_WAITS_FOR_STARTUP(lostClaim(
-            "this load balancer has just started and first waits for backends with the cluster-secret.",
+            "this load balancer has just started and is waiting for backends that have the cluster-secret to"
+                    + " claim their routes first.",
             "Wait a few seconds.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
     ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
-    HOST_OF_LOGIN(lostClaim(
-            "that is the host of the login {login}.",
-            "To trust this application with it, an operator has to set \"owner\": \"{owner}\" in"
-                    + " applications/{application}.")),
+    HOST_OF_LOGIN(
+            lostClaim(
+                    "that host is used by the login {login}.",
+                    "To let this application use that host, an operator has to set \"owner\": \"{owner}\" in applications/{application}.")),
     HOST_OF_OTHER_OWNER(lostClaim(
-            "application {holder} of {owner} has {route}.", "To share the host, join with a token that names {host}.")),
+            "application {holder} of {owner} already uses {route}.",
+            "To share the host, join with a token that names {host}.")),
     NAME_OF_OPERATOR(lostClaim(
             "the operator's application {holder} has priority there.",
             "To let this tenant serve that application, an operator has to set \"owner\": \"{owner}\" in"
                     + " applications/{holder}.")),
     HOST_PASSED_THROUGH(lostClaim(
-            "application {holder} gets the TLS connections of that host undecrypted.",
-            "Use another domain or listen-port.")),
+            "application {holder} uses that host for TLS passthrough.", "Use another domain or listen-port.")),
     HOST_SERVED_BY_HTTP(
-            lostClaim("application {holder} is served there by HTTP.", "Use another domain or listen-port.")),
+            lostClaim("application {holder} already uses that host for HTTP.", "Use another domain or listen-port.")),
     PORT_TAKEN(lostClaim("port {port} is used by application {holder} for {protocol}.", "Use another listen-port.")),
     PORT_RESERVED_FOR_HTTP(lostClaim("port {port} is reserved for HTTP.", "Give the application its own listen-port.")),
     PORT_RESERVED_FOR_DNS(lostClaim(
@@ -293,19 +295,19 @@ public enum RegistryProblem implements ProblemCode {
     PORT_RESERVED_FOR_HTTP3(lostClaim(
             "HTTP/3 uses the UDP port of each https listener.", "Use another listen-port, or turn off http3.")),
     PORT_NEEDED_FOR_HTTP3(
-            lostClaim("application {holder} has the UDP port, which HTTP/3 would need.", "Use another listen-port.")),
+            lostClaim("application {holder} uses the UDP port that HTTP/3 would need.", "Use another listen-port.")),
 
     // Reasons why 'scrimp add' refuses an application.
     ADD_NAME_TAKEN(notAdded(
             "There is another application named {name}.",
-            "Choose another name, or use the same domains and paths to share its requests.")),
+            "Choose another name, or use the same domains and paths to add an endpoint to that application.")),
     ADD_ROUTE_TAKEN(notAdded(
             "The application {holder} already serves {route}.",
             "Choose another domain or path, or remove that application.")),
     ADD_CONSOLE_DOMAIN(notAdded("{domain} is the domain of the console.", "Choose another domain.")),
     ADD_PORT_TAKEN(notAdded("Port {port} is in use by another application.", "Choose another port.")),
     ADD_SAME_PORT(notAdded(
-            "The application and the load balancer cannot both have port {port} on the same machine.",
+            "The application and the load balancer cannot both use port {port} on the same machine.",
             "Change one of the two ports.")),
     ADD_PORT_NOT_OPEN(notAdded("The load balancer cannot open port {port}.", "Choose another port with @PORT.")),
 
@@ -342,7 +344,10 @@ public enum RegistryProblem implements ProblemCode {
             "The console is not served at {domain}, because it needs HTTPS.",
             "")),
     HTTPS_NOT_CONFIGURED(warning(
-            "listener", "HTTPS is off", "No certificates are configured.", "Turn on acme, or set certificates.")),
+            "listener",
+            "HTTPS is off",
+            "No certificates are configured.",
+            "Turn on 'acme', or list certificate files under 'certificates'.")),
     HTTPS_PORT_IS_PLAIN(
             warning("listener", "HTTPS is off", "Port {port} is served in clear text.", "Remove it from plain-ports."));
 
@@ -409,7 +414,7 @@ public enum RegistryProblem implements ProblemCode {
      * no message. The message comes from another problem that is attached as the cause.
      */
     private static Definition closed(String remedy) {
-        String hint = remedy + " run 'scrimp remove {name}' to leave its requests to other applications.";
+        String hint = remedy + " run 'scrimp remove {name}' to let other applications receive its requests.";
         return warning(Subject.APPLICATION, "{name} stays closed", "", hint).withCondition(Problem.CLOSED);
     }
 }

@@ -120,7 +120,7 @@ class RegistryEndpointAddressTest {
     @Test
     void anEndpointThatIsAListenerOfThisLoadBalancerIsLeftOut() {
         cluster.backendAt("web", "127.0.0.1", reachedAt(TestCluster.DEFAULT_PORT, "blog"));
-        assertRefused("itself listens on");
+        assertRefused("itself is listening");
     }
 
     @Test

@@ -135,7 +135,10 @@ final class RegistryEndpointsTest {
 
         assertThat(endpoints()).hasSize(ApplicationQuota.APPLICATIONS_PER_LIMITED_MEMBER - 1);
         assertThat(cluster.upstreamAt("shop.test").endpoints()).hasSize(1);
-        assertThat(cluster.problems()).singleElement().asString().contains("more endpoints than there is room for");
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains("more endpoints than the load balancer has room for");
     }
 
     @Test

@@ -47,14 +47,14 @@ class RegistryOwnershipTest {
     void aPathOnTheHostOfAnotherIsRefused() {
         cluster.backend("web", http("shop", "shop.example.com"))
                 .limited("guest", EXAMPLE_COM, below("/login", "evil", "shop.example.com"));
-        assertRefused("application shop of the operator has :8080 shop.example.com/");
+        assertRefused("application shop of the operator already uses :8080 shop.example.com/");
     }
 
     @Test
     void theRootOfAHostOfWhichAnotherHasAPathIsRefused() {
         cluster.backend("web", below("/shop", "shop", "www.example.com"))
                 .limited("guest", EXAMPLE_COM, http("evil", "www.example.com"));
-        assertRefused("application shop of the operator has :8080 www.example.com/shop");
+        assertRefused("application shop of the operator already uses :8080 www.example.com/shop");
     }
 
     @ParameterizedTest
@@ -62,14 +62,14 @@ class RegistryOwnershipTest {
     void aNameBelowTheWildcardOfAnotherIsRefused(String name) {
         cluster.backend("web", http("tenants", "*.tenants.example.com"))
                 .limited("guest", EXAMPLE_COM, http("evil", name + ".tenants.example.com"));
-        assertRefused("application tenants of the operator has :8080 *.tenants.example.com/");
+        assertRefused("application tenants of the operator already uses :8080 *.tenants.example.com/");
     }
 
     @Test
     void aTokenForTheSameWildcardGivesNoNameBelowItEither() {
         cluster.backend("web", http("tenants", "*.tenants.example.com"))
                 .limited("guest", token("*.tenants.example.com"), http("evil", "bank.tenants.example.com"));
-        assertRefused("application tenants of the operator has :8080 *.tenants.example.com/");
+        assertRefused("application tenants of the operator already uses :8080 *.tenants.example.com/");
     }
 
     @Test
@@ -125,14 +125,14 @@ class RegistryOwnershipTest {
     void theSameNameOnAnotherPortIsRefusedBecauseOfCookies() {
         cluster.backend("web", http("shop", "shop.example.com"))
                 .limited("guest", EXAMPLE_COM, httpAt(8443, "evil", "shop.example.com"));
-        assertRefused("application shop of the operator has :8080 shop.example.com/");
+        assertRefused("application shop of the operator already uses :8080 shop.example.com/");
         assertThat(cluster.listeners()).containsExactly("8080 Http");
     }
 
     @Test
     void besideAnApplicationForAnyHostATokenHasToNameTheDomain() {
         cluster.backend("web", http("site")).limited("guest", ANY_DOMAIN, http("evil", "login.example.com"));
-        assertRefused("application site of the operator has :8080 */");
+        assertRefused("application site of the operator already uses :8080 */");
 
         cluster.limited("guest", EXAMPLE_COM, http("evil", "login.example.com"));
         assertThat(cluster.routes()).contains("8080 login.example.com / evil");
@@ -177,7 +177,7 @@ class RegistryOwnershipTest {
         cluster.limited("web", token("www.example.com"), http("site", "www.example.com"))
                 .limited("guest", EXAMPLE_COM, below("/login", "evil", "www.example.com"));
 
-        assertRefused("application site@www.example.com of another tenant has :8080 www.example.com/");
+        assertRefused("application site@www.example.com of another tenant already uses :8080 www.example.com/");
 
         cluster.die("web");
         cluster.pass(Duration.ofMinutes(10));
@@ -372,8 +372,8 @@ class RegistryOwnershipTest {
         assertThat(cluster.registry.refusals().get(cluster.member("web").id())).isEmpty();
         assertThat(cluster.registry.refusals().get(cluster.member("guest").id()))
                 .hasSize(2)
-                .anyMatch(line ->
-                        line.startsWith("application evil") && line.contains("application shop of the operator has"))
+                .anyMatch(line -> line.startsWith("application evil")
+                        && line.contains("application shop of the operator already uses"))
                 .anyMatch(
                         line -> line.startsWith("application bank") && line.contains("its join token does not allow"));
     }

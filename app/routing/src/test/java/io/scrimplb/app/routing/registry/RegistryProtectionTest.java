@@ -465,7 +465,7 @@ class RegistryProtectionTest {
         passDays();
         assertThat(ports()).isEmpty();
         assertThat(cluster.problems())
-                .anyMatch(line -> line.contains("create this one again") && line.contains("scrimp remove admin"));
+                .anyMatch(line -> line.contains("recreate this one") && line.contains("scrimp remove admin"));
 
         remove("lb", "admin");
         assertThat(ports()).containsExactly(3000);
@@ -631,7 +631,7 @@ class RegistryProtectionTest {
         cluster.backend("one", container(ALLOW, null, 3000, 10_000)).registry.spec();
 
         assertThat(run(newContainer(OTHER_ALLOW, 3001, 2_860, 10_060))).isEmpty();
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("clock is right and then create this one again"));
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("clock is right and then recreate this one"));
 
         assertThat(run(newContainer(OTHER_ALLOW, 3002, 10_120, 10_120))).containsExactly(3002);
     }
@@ -1113,7 +1113,7 @@ class RegistryProtectionTest {
 
         assertThat(closedRoutes("b.test")).isEqualTo(ClosedPaths.MAX_ROUTES_PER_TENANT);
         assertThat(cluster.routes()).contains(CLOSED_ROUTE, "8080 h0.b.test / scrimp:closed");
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("limit of closed paths"));
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("limit on closed paths"));
     }
 
     @Test

@@ -61,7 +61,9 @@ class RegistryQuotaTest {
                 .singleElement()
                 .asString()
                 .startsWith("member guest-")
-                .contains("may have 100 applications, so 5 are left out", "left out: a100@d0.a100.example.com, a101@");
+                .contains(
+                        "may have at most 100 applications, so 5 are left out",
+                        "left out: a100@d0.a100.example.com, a101@");
     }
 
     @Test
@@ -90,7 +92,7 @@ class RegistryQuotaTest {
                     "guest" + guest, guest % 2 == 0 ? TOKEN : OTHER_TOKEN, applications("g" + guest + "-", 100, 1));
         }
         assertThat(hosts(cluster, "g")).isEqualTo(2 * 62);
-        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("than there is room for"));
+        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("than the load balancer has room for"));
 
         cluster.backend("web", applications("web", 300, 1));
         assertThat(hosts(cluster, "web")).isEqualTo(300);
@@ -116,7 +118,7 @@ class RegistryQuotaTest {
             cluster.limited("rack" + rack, TOKEN, applications("a", 100, 1));
         }
         assertThat(cluster.endpoints("a99@d0.a99.example.com")).hasSize(20);
-        assertThat(cluster.problems()).singleElement().asString().contains("than there is room for");
+        assertThat(cluster.problems()).singleElement().asString().contains("than the load balancer has room for");
     }
 
     @Test
@@ -133,7 +135,10 @@ class RegistryQuotaTest {
         assertThat(cluster.registry.spec().upstreams().stream().flatMap(one -> one.endpoints().stream()))
                 .extracting(endpoint -> endpoint.address().getPort())
                 .containsExactlyInAnyOrder(3007, 3000, 3001, 3000);
-        assertThat(cluster.problems()).singleElement().asString().contains("more endpoints than there is room for");
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains("more endpoints than the load balancer has room for");
     }
 
     private static Application version(String name, int patch) {

@@ -230,7 +230,7 @@ class RegistryRoutingTest {
         cluster.backend("web1", httpAt(8081, "app")).backend("web2", tcp("app", 8082));
         assertThat(cluster.endpoints("app")).containsExactly("web1");
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8081 Http");
-        assertThat(cluster.problems()).singleElement().asString().contains("while it is in use as http");
+        assertThat(cluster.problems()).singleElement().asString().contains("is already served as http");
 
         cluster.leave("web1");
         assertThat(cluster.endpoints("app")).containsExactly("web2");
@@ -250,7 +250,7 @@ class RegistryRoutingTest {
         assertThat(cluster.problems())
                 .hasSize(5)
                 .anyMatch(p -> p.startsWith("application ssh:") && p.contains("allowed-listen-ports"))
-                .anyMatch(p -> p.startsWith("application secure:") && p.contains("tls without domains"))
+                .anyMatch(p -> p.startsWith("application secure:") && p.contains("'tls' but without domains"))
                 .anyMatch(p -> p.startsWith("application good:") && p.contains("bad domain?, x..y"))
                 .anyMatch(p -> p.startsWith("member web-") && p.contains("invalid name 'evil name'"))
                 .anyMatch(p -> p.startsWith("application odd:") && p.contains("fairest"));

@@ -69,7 +69,7 @@ class RegistryTlsTest {
         assertThat(cluster.registry.status().problems())
                 .extracting(problem -> problem.subject() + " " + problem.message() + " " + problem.hint())
                 .containsExactly(
-                        "http3 No certificates are configured. HTTP/3 is not served, because it needs HTTPS. Turn on acme, or set certificates.");
+                        "http3 No certificates are configured. HTTP/3 is not served, because it needs HTTPS. Turn on 'acme', or list certificate files under 'certificates'.");
 
         cluster.registry.policy(
                 policy(new ListenerTlsPolicy(true, Set.of(), OptionalInt.empty(), 443, true, true), 443));
@@ -262,7 +262,7 @@ class RegistryTlsTest {
                 .asString()
                 .contains(
                         "application secret: The application claims :443 a.test tls",
-                        "application blog is served there by HTTP");
+                        "application blog already uses that host for HTTP");
 
         cluster.die("web1");
         assertThat(passthroughs()).containsExactly("443 a.test secret");
@@ -275,7 +275,7 @@ class RegistryTlsTest {
                 .asString()
                 .contains(
                         "application blog: The application claims :443 a.test/",
-                        "application secret gets the TLS connections of that host undecrypted");
+                        "application secret uses that host for TLS passthrough");
     }
 
     @Test
@@ -297,7 +297,7 @@ class RegistryTlsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("application queue gets the TLS connections of that host");
+                .contains("application queue uses that host for TLS passthrough");
     }
 
     @Test
@@ -362,7 +362,7 @@ class RegistryTlsTest {
     void anEndpointWithAnUnreadableAuthorityIsLeftOut() {
         cluster.backend("web", https("b", new BackendTls("hello", null, false), "b.test"));
         assertThat(cluster.endpoints("b")).isEmpty();
-        assertThat(cluster.problems()).singleElement().asString().contains("ca for backend-tls", "not a PEM file");
+        assertThat(cluster.problems()).singleElement().asString().contains("CA for backend-tls", "not a PEM file");
     }
 
     @Test

@@ -123,8 +123,9 @@ class RegistryTokenTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .endsWith(" offers the application as tcp, which takes all of port 8500, but its join token allows only"
-                        + " *.example.com. Hint: Use a token with --ports 8500.");
+                .endsWith(
+                        " offers the application as tcp, which needs exclusive use of port 8500, but its join token allows only"
+                                + " *.example.com. Hint: Use a token with --ports 8500.");
     }
 
     @Test

@@ -62,7 +62,7 @@ final class RegistryTunnelTest {
                 .singleElement()
                 .asString()
                 .endsWith(
-                        "the filter allow, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to be public.");
+                        "the 'allow' filter, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to be public.");
 
         directly(database(null), http("blog"));
         assertThat(cluster.problems()).isEmpty();

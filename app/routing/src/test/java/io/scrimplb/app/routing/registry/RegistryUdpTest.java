@@ -129,7 +129,7 @@ final class RegistryUdpTest {
                 .limited("c", token("*.c.test"), httpAt(8500, "one", "x.c.test"), httpAt(8501, "two", "y.c.test"));
 
         assertThat(cluster.listeners()).containsExactly("443 Http", "8500/udp Udp", "8501/udp Udp");
-        assertThat(problems()).hasSize(2).allMatch(line -> line.contains("which HTTP/3 would need"));
+        assertThat(problems()).hasSize(2).allMatch(line -> line.contains("that HTTP/3 would need"));
     }
 
     @Test
@@ -157,7 +157,7 @@ final class RegistryUdpTest {
         assertThat(adding("a", udp("same", 8600).at(8600, null)).notes())
                 .singleElement()
                 .asString()
-                .contains("cannot both have port 8600/udp");
+                .contains("cannot both use port 8600/udp");
     }
 
     @Test

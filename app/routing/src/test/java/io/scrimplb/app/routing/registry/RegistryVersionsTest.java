@@ -125,7 +125,10 @@ class RegistryVersionsTest {
 
         assertThat(upstream().split().waits("3.0.0")).isTrue();
         assertThat(cluster.routes()).containsExactly("8080 catalog.test / catalog");
-        assertThat(cluster.problems()).singleElement().asString().contains("No version may serve", "rolled it back");
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains("No version is allowed to receive requests", "rolled it back");
     }
 
     @Test

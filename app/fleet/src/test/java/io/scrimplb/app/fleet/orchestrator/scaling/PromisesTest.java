@@ -262,8 +262,8 @@ class PromisesTest {
             assertThat(fleet.masters())
                     .map(master -> master.controller.obstacle().orElseThrow().message())
                     .satisfiesExactly(
-                            why -> assertThat(why).contains("neither adds nor removes", "sees only 2 of 4"),
-                            why -> assertThat(why).contains("neither adds nor removes", "host0 is away"));
+                            why -> assertThat(why).contains("has stopped adding and removing", "sees only 2 of 4"),
+                            why -> assertThat(why).contains("has stopped adding and removing", "host0 is away"));
         });
     }
 
