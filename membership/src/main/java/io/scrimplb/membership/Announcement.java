@@ -33,7 +33,10 @@ public record Announcement(
         this(revision, advertiseAddress, applications, false, TunnelMode.OFF);
     }
 
-    /** Creates an announcement that is not marked as complete. */
+    /**
+     * Creates an announcement with {@code complete} set to false, so load balancers cannot assume that a missing
+     * application was removed on purpose.
+     */
     public Announcement(
             long revision,
             @Nullable String advertiseAddress,
@@ -59,8 +62,10 @@ public record Announcement(
     }
 
     /**
-     * Returns a copy with a different address, application list and tunnel mode. It remains complete only if no
-     * application was dropped.
+     * Returns a copy that leads to the applications by another way, such as a tunnel.
+     *
+     * @param same the applications of this announcement, adapted to the new address. If any are missing, the copy is
+     *     not marked as complete
      */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
         return new Announcement(
@@ -68,8 +73,8 @@ public record Announcement(
     }
 
     /**
-     * Returns a copy that also expresses each container's creation time on the load balancer's clock. See {@link
-     * NamedEndpoint#receivedAt} for the parameters.
+     * Returns a copy that adds each container's creation time as the load balancer's clock would have shown it. The
+     * backend's clock may differ. See {@link NamedEndpoint#receivedAt} for the parameters.
      */
     public Announcement receivedAt(long sentMillis, long receivedMillis) {
         List<Application> dated = new ArrayList<>(applications.size());

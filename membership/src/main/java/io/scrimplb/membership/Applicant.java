@@ -4,11 +4,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An untrusted client that requests a credential from a load balancer, as identified by the TLS handshake.
+ * A machine that asks a load balancer for a credential with which to join the cluster. It is not trusted yet, and this
+ * record holds only what the TLS handshake has proved.
  *
- * @param publicKey the text form of the key that the client has proved it owns
- * @param token the contents of the client's certificate, if it belongs to a join token signed with a currently accepted
- *     secret
+ * @param publicKey the machine's public key, as text
+ * @param token the join token that the machine presented; empty unless the token is signed with a cluster secret that
+ *     is still accepted
  */
 public record Applicant(String publicKey, Optional<Token> token) {
     /**

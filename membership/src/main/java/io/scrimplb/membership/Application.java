@@ -47,15 +47,15 @@ public record Application(
     public static final int NO_PORT = 0;
 
     /**
-     * The endpoint name that a backend announces for an application that it has stopped on purpose, for example because
-     * it was idle. Load balancers start queueing the application's requests as soon as they see this name, without
-     * waiting for a separate message that asks them to.
+     * A special endpoint name, meaning that the backend has stopped the application on purpose, for example because it
+     * was idle. As soon as a load balancer sees this name, it starts queueing the application's requests.
      */
     public static final String STOPPED = "[stopped]";
 
     /**
-     * A dummy domain for announcing a definition so broken that its domains cannot be read; see {@link #closed}. RFC
-     * 6761 guarantees that no real host has this name.
+     * A dummy domain. If an application's definition is so broken that its domains cannot be read, the backend
+     * announces a {@link #closed} placeholder with this domain instead. RFC 6761 guarantees that no real host has this
+     * name.
      */
     public static final String UNKNOWN_DOMAIN = "unknown.invalid";
 

@@ -65,11 +65,12 @@ public record ApplicationOptions(
     }
 
     /**
-     * Describes what an application serves, so that load balancers can protect it. The content is a directory, a Unix
-     * socket, or a program that runs behind a child load balancer.
+     * Identifies what an application serves: a directory, a Unix socket, or a program behind a child load balancer. To
+     * protect that content, load balancers need to know which other applications and paths lead to it.
      *
      * @param id identifies the content without revealing its path. Applications with the same content have the same id
-     * @param substitutes the index file names and the fallback path; at most {@link #MAX_SUBSTITUTES}
+     * @param substitutes the index file names and the fallback path, which may be served in place of the requested
+     *     path; at most {@link #MAX_SUBSTITUTES}
      * @param rewrites the path rewrites done by a child load balancer or its descendants, or null if there are none
      */
     public record Content(

@@ -4,16 +4,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Describes how one load balancer is using a backend's endpoints of one application.
+ * A load balancer's report to a backend about the traffic to one of its applications. The backend needs it to deploy
+ * the application or put it to sleep.
  *
  * @param waiting the number of requests and TCP sessions waiting for an endpoint
- * @param activity a value that changes whenever a request or session begins or ends at these endpoints
+ * @param activity a value that changes whenever a request or session begins or ends at the backend's endpoints
  * @param versions the state of each version; reported only in the modes {@link HoldMode#CANARY} and {@link
  *     HoldMode#SWITCH}
  */
 public record ApplicationUsage(
         int waiting, long activity, List<OfEndpoint> endpoints, Map<String, VersionState> versions) {
-    /** A load balancer reports versions and probes endpoints for at most this many applications per backend. */
+    /**
+     * Maximum number of simultaneous deploys that a load balancer supports per backend. For any further application, it
+     * neither reports versions nor probes endpoints.
+     */
     public static final int MAX_DEPLOYS = 32;
 
     public ApplicationUsage {
@@ -23,14 +27,14 @@ public record ApplicationUsage(
     }
 
     /**
-     * Whether an endpoint gets new requests, assuming that its backend has not paused the application or put it to
-     * sleep.
+     * The part that an endpoint plays in load balancing. Pausing the application or putting it to sleep does not change
+     * the role.
      */
     public enum EndpointRole {
         SERVING,
         /** The endpoint has weight 0. */
         STANDBY,
-        /** The endpoint is waiting because a different version is serving. */
+        /** The endpoint gets no requests, because they go to another version of the application. */
         WAITING,
         /** The endpoint is no longer announced and is finishing its requests. */
         WITHDRAWN
@@ -39,7 +43,7 @@ public record ApplicationUsage(
     /** The rollout state of a version at the load balancer. */
     public enum VersionState {
         CURRENT,
-        /** The version was current until recently, and would become current again if it returned. */
+        /** The version was current until recently. It would become current again if its endpoints came back. */
         RECENT,
         /** Another version was promoted, or an operator has put this version on hold. */
         REPLACED,

@@ -26,8 +26,8 @@ public record Branch(
     public enum State {
         FIT,
         /**
-         * The endpoints should be avoided, but are not known to have stopped. Unlike {@code STOPPED}, this state does
-         * not let a waiting version take over.
+         * The endpoints may have failed and should be avoided. Unlike {@code STOPPED}, this is not enough to switch
+         * traffic to another version of the application.
          */
         DOUBTED,
         STOPPED;

@@ -1,13 +1,10 @@
 package io.scrimplb.membership;
 
 /**
- * A cluster member whose messages are relayed by a third member, because direct communication fails in at least one
- * direction.
+ * A cluster member that this member cannot talk to directly, so that a third member relays their messages.
  *
- * <p>A backend can relay for a member on its own machine. Relaying by a backend therefore says less about the state of
- * the network than relaying by a load balancer.
- *
- * @param relay the role of the relaying member
+ * @param relay the role of the third member. A backend may be on the same machine as the member for which it relays, so
+ *     its success proves less about the network than a load balancer's
  * @param confirmed false while the first direct connection may still be in progress. Report only confirmed links to the
  *     operator
  */

@@ -6,10 +6,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The limits that a member's certificate places on its applications.
+ * The domains, ports and addresses that a member's applications may use, according to its certificate.
  *
- * <p>Only members with the cluster secret are {@link #UNLIMITED}. Even an unrestricted join token differs from that
- * value, because it lists the ports 1-65535.
+ * <p>Only members with the cluster secret are {@link #UNLIMITED}. A join token never equals that value: even without
+ * restrictions, it lists the ports 1-65535.
  *
  * <p>If domains are restricted, an application without a domain is rejected, because it would match every host.
  *
@@ -41,8 +41,8 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     }
 
     /**
-     * Returns whether neither domains nor ports are restricted. A member with an unrestricted token acts for the
-     * operator, like a member with the cluster secret. Any other token holder is a tenant.
+     * Returns whether the member may use every domain and port. Such a member is treated as belonging to the cluster's
+     * operator. All other members are tenants.
      */
     public boolean isOperator() {
         return allowsDomain(ANY_DOMAIN) && !namesPorts();
@@ -54,8 +54,9 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     }
 
     /**
-     * Returns the key under which the token holder's usage is counted in quotas. The key is empty for the operator. For
-     * a tenant, it lists the allowed domains, or the allowed ports if all domains are allowed.
+     * Returns a key that identifies the tenant for quotas, or an empty string for the operator. The key lists the
+     * tenant's allowed domains, such as {@code a.example,b.example}. If only ports are restricted, it lists those
+     * instead.
      */
     public String tenant() {
         if (isOperator()) {
@@ -66,8 +67,9 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     }
 
     /**
-     * Returns how specifically these claims match a domain: the maximum value for an exact match, otherwise the length
-     * of the longest matching wildcard, or 0 if the domain is not allowed.
+     * Returns a score for how closely the allowed domains match {@code domain}. An exact match scores highest. A
+     * wildcard scores its length, so {@code *.shop.example.com} beats {@code *.example.com}. A domain that is not
+     * allowed scores 0.
      */
     public int specificity(String domain) {
         if (!domain.equals(ANY_DOMAIN) && domains.contains(domain)) {
@@ -107,8 +109,8 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     }
 
     /**
-     * Returns whether applications may run at an address other than that of the member's connection. Unlimited claims
-     * allow any address.
+     * Returns whether the member may announce applications at {@code address} even though it connects from somewhere
+     * else. Unlimited claims allow any address.
      */
     public boolean allowsAddress(InetAddress address) {
         return unlimited() || addresses.stream().anyMatch(range -> range.contains(address));

@@ -10,7 +10,7 @@ public record ClusterProblem(Kind kind, String message, String hint) {
 
     public enum Kind {
         SEED_SOURCE_FAILED,
-        /** No member answers at a seed. */
+        /** No cluster member answers at one of the seed addresses. */
         SEED_UNREACHABLE,
         /** The member at a seed has another cluster name or protocol version. */
         SEED_INCOMPATIBLE,

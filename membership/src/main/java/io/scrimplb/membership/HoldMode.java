@@ -10,8 +10,8 @@ public enum HoldMode {
     /** Requests are routed normally. The backend also wants to know the rollout state of each version. */
     CANARY,
     /**
-     * Like {@link #CANARY}, but the backend is waiting for the load balancers' usage reports. The load balancers also
-     * probe the backend's zero-weight endpoints.
+     * Like {@link #CANARY}, but the deploy cannot continue until the load balancers have reported. They also test
+     * whether they can connect to the backend's endpoints with weight 0, which get no requests.
      */
     SWITCH,
     /** New requests go to the endpoints of other backends, or wait if there are none. */

@@ -10,11 +10,15 @@ public record Inquiry(long number, Question question, Application application) {
     public enum Question {
         /** Asks what would happen if the member announced the application, replacing any with the same name. */
         ADDING,
-        /** Asks what would happen if the member stopped announcing the application and then sent {@link #REOPENING}. */
+        /**
+         * Asks what would happen if the member removed the application for good, which includes unblocking its paths
+         * with {@link #REOPENING}.
+         */
         REMOVING,
         /**
-         * Asks the load balancer to unblock the paths of a protected application that the member has stopped
-         * announcing. The answer describes the resulting state.
+         * Asks the load balancer to unblock the paths of an application that the member has removed. If an application
+         * had access filters, its paths otherwise stay blocked after it disappears. The answer describes the resulting
+         * state.
          *
          * <p>If the member knows only the application's name, it sends a {@linkplain Application#closed placeholder}
          * with that name.

@@ -5,10 +5,11 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /**
- * Verified facts about a member. They come from the member's connection, not from its own reports.
+ * A member's permissions, address and credential. They can be trusted because they come from its connection, not from
+ * its messages.
  *
- * <p>If this process connected to a tenant through a local address, the tenant's address counts as unknown. The local
- * port could be forwarded to another machine.
+ * <p>The address counts as unknown if this process reached a tenant by connecting to a local port, because that port
+ * could be forwarded to another machine.
  *
  * @param claims the limits in the member's certificate; {@link Claims#UNLIMITED} if the member has the cluster secret,
  *     or if the cluster has no secret

@@ -21,10 +21,10 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
     public static final int MAX_TARGETS = 32;
     public static final int MAX_ARGUMENTS = 8;
 
-    /** The limit for the names and values of all arguments of one problem together. */
+    /** Maximum total length of one problem's arguments, counting both names and values. */
     public static final int MAX_ARGUMENT_CHARS = 600;
 
-    /** The limit for a code and for the name of a parameter. */
+    /** Maximum length of a problem code or an argument name. */
     private static final int MAX_CODE_CHARS = 40;
 
     /** Maximum length of a problem's kind, name and endpoint, and of the path of a served directory or socket. */

@@ -14,9 +14,9 @@ public interface Membership extends MessageSender, AutoCloseable {
     boolean joined();
 
     /**
-     * Explains why this member may have failed to find its cluster. Either the seed addresses have not been read, or
-     * one of them has not been reached and might belong to another member. The result is meaningful only while this
-     * member is alone. Does not block.
+     * Explains why this member, which sees no others, may be cut off from its cluster rather than really alone. For
+     * example, a seed address does not answer, or the seeds have not been read yet. The result is meaningless while
+     * other members are in the view. Does not block.
      *
      * @return a one-line message for the operator, or empty if no seed can belong to another member of this cluster
      */
@@ -57,9 +57,9 @@ public interface Membership extends MessageSender, AutoCloseable {
     void report(String backendId, List<String> problems);
 
     /**
-     * Sends this backend's condition to all current and future load balancers, without blocking. Load changes are sent
-     * at most once a second. Other changes are sent immediately, up to four times a second. A load balancer also
-     * receives its own condition.
+     * Sends this backend's load, health and drain state to all current and future load balancers, including this member
+     * if it is one. Does not block. Load changes are sent at most once a second. Other changes are sent immediately, up
+     * to four times a second.
      */
     void condition(BackendCondition condition);
 
@@ -91,11 +91,11 @@ public interface Membership extends MessageSender, AutoCloseable {
     void answer(String memberId, Placement placement);
 
     /**
-     * Returns the remote address of the current connection to another member. It may differ from {@link
+     * Returns the seed address through which this member is connected to {@code other}. It may differ from {@link
      * Member#address}, for example on a dual-stack host.
      *
-     * <p>Returns empty if that address is not in the seed list, because it might then belong to a relay rather than to
-     * the member.
+     * <p>Returns empty if the connection's remote address is not a seed. Such an address might belong to a relay rather
+     * than to {@code other}.
      */
     default Optional<InetAddress> seedAddress(Member other) {
         return Optional.empty();

@@ -11,12 +11,12 @@ public interface MembershipEvents {
     default void viewChanged(ClusterView view) {}
 
     /**
-     * Called when the announcement or verified facts of another member in the view have changed. The announcement may
-     * have been relayed by another load balancer.
+     * Called when another member's applications, permissions or address have changed. The member is in the view, but
+     * its announcement may have been relayed by another load balancer.
      *
-     * @param announcement the announcement as the backend sent it, which may exceed its claims
-     * @param facts the facts verified by the member's connection. In contrast, {@link Member#address()} is
-     *     self-reported
+     * @param announcement the announcement as the backend sent it, not yet checked against the backend's permissions
+     * @param facts the permissions and address taken from the member's connection. In contrast, {@link
+     *     Member#address()} is self-reported
      */
     default void announced(Member member, Announcement announcement, MemberFacts facts) {}
 

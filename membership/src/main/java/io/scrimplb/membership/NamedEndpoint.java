@@ -34,8 +34,8 @@ public record NamedEndpoint(
     public static final int MAX_NAME_CHARS = 100;
 
     /**
-     * The maximum age at which a container counts as new. Greater ages are unreliable. Since the container was created,
-     * the machine's clock may have been changed, or may have stopped while the machine was off.
+     * A container counts as new up to this age. Only the age of a new container is trusted: over a longer time, the
+     * backend's clock may have been changed, or may have stopped while the machine was off.
      */
     private static final Duration MAX_NEW_AGE = Duration.ofMinutes(10);
 
@@ -58,7 +58,8 @@ public record NamedEndpoint(
     }
 
     /**
-     * Returns a copy in which {@link #observedMillis} and {@link #wasNew} are derived from the age of the container.
+     * Converts the container's creation time from the backend's clock to the load balancer's. Returns a copy with
+     * {@link #observedMillis} and {@link #wasNew} filled in.
      *
      * @param sentMillis when the announcement was sent, by the clock of the backend
      * @param receivedMillis when it was received, by the clock of the load balancer

@@ -3,13 +3,15 @@ package io.scrimplb.membership;
 import java.util.List;
 
 /**
- * Describes how a load balancer handles, or would handle, a member's application; see {@link Membership#inquire}.
+ * A load balancer's answer to {@link Membership#inquire}. It says whether an application is served, or what adding or
+ * removing it would do.
  *
  * @param number the number of the inquiry
  * @param urls the URLs at which clients reach the application; empty unless it is served
  * @param notes one-line reasons for a rejection, and other notes for the user
  * @param takesAway one line for each thing that clients would lose through the change
- * @param letsIn whether endpoints that are now excluded for having different filters would take over after a removal
+ * @param letsIn whether a removal would hand the traffic to endpoints with different access filters, which are excluded
+ *     for now
  */
 public record Placement(
         long number, State state, List<String> urls, List<String> notes, List<String> takesAway, boolean letsIn) {
@@ -17,7 +19,7 @@ public record Placement(
     public enum State {
         /** The application has no conflicts but is not served yet. */
         FREE,
-        /** The application has no conflicts, but the user must confirm what the change removes. */
+        /** There are no conflicts, but clients would lose something through the change, so the user must confirm it. */
         TO_CONFIRM,
         SERVED,
         REFUSED
@@ -29,7 +31,7 @@ public record Placement(
         takesAway = List.copyOf(takesAway);
     }
 
-    /** Creates a placement for a change that removes nothing. */
+    /** Creates an answer for a change through which clients lose nothing. */
     public Placement(long number, State state, List<String> urls, List<String> notes) {
         this(number, state, urls, notes, List.of(), false);
     }

@@ -8,7 +8,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
-/** The credential operations of the cluster port, available in a cluster with a secret. Thread-safe. */
+/**
+ * Lets machines request credentials through the cluster port, and reports which credentials peers have presented there.
+ * Available only in a cluster with a secret. Thread-safe.
+ */
 public interface TrustPort {
     /**
      * Starts accepting enrollment requests on a load balancer.
@@ -30,7 +33,7 @@ public interface TrustPort {
     Optional<Proof> proofOf(Member member);
 
     /**
-     * An authenticated credential and its claims.
+     * The credential with which a member authenticated, and what it permits.
      *
      * @param claims {@link Claims#UNLIMITED} for a member with the secret
      */

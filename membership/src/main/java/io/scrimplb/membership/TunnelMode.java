@@ -1,6 +1,9 @@
 package io.scrimplb.membership;
 
-/** Whether load balancers reach the applications of a backend through connections that the backend makes. */
+/**
+ * Whether load balancers reach a backend's applications through a tunnel. The backend opens the tunnel, so it works
+ * even from behind NAT.
+ */
 public enum TunnelMode {
     /** Load balancers always connect to the applications directly. */
     OFF,

@@ -20,8 +20,8 @@ public interface TunnelPort {
     void accept(BiConsumer<String, Channel> taker);
 
     /**
-     * Returns the id with which a member's tunnels authenticate. This is the member id with its first bit cleared. That
-     * bit encodes the member's role, whereas a tunnel is identified by the member's key alone.
+     * Returns the id that identifies {@code member} on its tunnel connections. This is the member id with the role bit
+     * (the first bit) cleared, because a tunnel's handshake proves only the member's key.
      */
     static String holder(Member member) {
         if (member.role() == Role.BACKEND) {

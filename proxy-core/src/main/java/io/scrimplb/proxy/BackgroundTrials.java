@@ -31,18 +31,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ejects endpoints that stop responding or return too many errors. Ejected endpoints are probed in the background until
- * they recover, so that no client request has to serve as the test. All decisions are made on one event loop, so
- * concurrent ejections cannot exceed the maximum percentage of ejected endpoints.
+ * Takes endpoints out of use ("ejects" them) when they stop responding or return too many errors. Ejected endpoints are
+ * then probed in the background until they recover, so that no client request has to serve as the test.
+ *
+ * <p>Only a certain percentage of an application's endpoints may be ejected. This class makes all its decisions on one
+ * event loop, so that two simultaneous ejections cannot exceed that limit.
  */
 final class BackgroundTrials implements VersionProbes {
-    /** Interval between scans. No scans run while all endpoints are healthy. */
+    /** How often to look for endpoints that need a probe. The timer does not run while all endpoints are healthy. */
     private static final long SCAN_MILLIS = 250;
 
     /** Maximum number of probes started per scan. */
     private static final int MAX_TRIALS = 100;
 
-    /** Interval between checks of an endpoint that has stalled requests. Most slow requests finish within this time. */
+    /**
+     * How long to wait before probing an endpoint that is leaving requests unanswered. Most requests that are merely
+     * slow finish within this time, which makes the probe unnecessary.
+     */
     private static final long WATCH_MILLIS = 500;
 
     /**
@@ -134,7 +139,10 @@ final class BackgroundTrials implements VersionProbes {
         }
     }
 
-    /** Keeps checking an endpoint for as long as it has stalled requests. */
+    /**
+     * Schedules the next check of an endpoint that is leaving requests unanswered. The checks stop once it has no such
+     * requests or has been removed.
+     */
     private void watch(Upstream upstream, Endpoint endpoint) {
         if (!endpoint.state().retired() && !endpoint.state().health().stall().endWatch()) {
             loop.executor().schedule(() -> ask(upstream, endpoint), WATCH_MILLIS, TimeUnit.MILLISECONDS);
@@ -142,8 +150,8 @@ final class BackgroundTrials implements VersionProbes {
     }
 
     /**
-     * Probes an endpoint that has stalled requests, to distinguish a slow request from an application that does not
-     * respond at all.
+     * Sends a test request to an endpoint that is leaving client requests unanswered. A response shows that only those
+     * requests are slow, and that the application itself does not hang.
      */
     private void ask(Upstream before, Endpoint endpoint) {
         Upstream upstream = context.snapshot().upstreams().getOrDefault(before.name(), before);
@@ -234,8 +242,9 @@ final class BackgroundTrials implements VersionProbes {
 
     private void eject(Upstream upstream, Endpoint endpoint, EjectionReason reason) {
         EndpointHealth health = endpoint.state().health();
-        // Collect the endpoints that could take over this endpoint's traffic. Standby versions count only if it is
-        // unresponsive, because error responses do not trigger a switch to another version.
+        // Ejection is allowed only if enough endpoints remain to take the traffic. If this endpoint is unresponsive,
+        // the proxy can fail over to a standby version, so count the endpoints of all versions. Error responses cause
+        // no failover, so for those count only the active versions.
         List<Endpoint> others = reason == EjectionReason.ERRORS ? upstream.admitted() : upstream.endpoints();
         List<EndpointHealth> all = others.stream()
                 .filter(one -> one.weight() > 0)
@@ -255,7 +264,10 @@ final class BackgroundTrials implements VersionProbes {
         }
     }
 
-    /** Probes an ejected endpoint. The kind of probe depends on the reason for the ejection. */
+    /**
+     * Tests whether an ejected endpoint has recovered, and if so puts it back into use. An endpoint that was
+     * unreachable only has to accept a connection. Any other endpoint has to answer a test request.
+     */
     private void tryAgain(Upstream upstream, Endpoint endpoint, EjectionState ejection) {
         if (current.get().isUdp(upstream.name())) {
             // A UDP endpoint cannot be probed, because no datagram is safe to send to every application. Put the

@@ -112,8 +112,8 @@ final class CompiledRoutes {
         for (String host : differentHosts(wanted, routes)) {
             hosts.put(host, new ArrayList<>(1));
         }
-        // Treat hosts that had invalid routes as changed. The compiled routes of unchanged hosts may be reused for
-        // other hosts, and these must not be, because the invalid routes are missing from them.
+        // Always recompile hosts that had invalid routes. Otherwise, a new host with the same routes could reuse their
+        // compiled form, from which the invalid routes are missing.
         problems.keySet().forEach(host -> hosts.computeIfAbsent(host, name -> new ArrayList<>(1)));
         Set<String> changedListeners = listenersOnlyOneHas(httpListeners);
         if (!changedUpstreams.isEmpty() || !changedListeners.isEmpty()) {
@@ -135,8 +135,8 @@ final class CompiledRoutes {
     }
 
     /**
-     * Returns the hosts whose routes differ in number, content or order. This is fast if the lists share a long prefix
-     * and suffix, as is usual for successive specs.
+     * Compares two route lists, and returns the hosts whose routes were added, removed, changed or reordered.
+     * Successive specs usually differ in few routes, so the identical start and end of the lists are skipped first.
      */
     private static Set<String> differentHosts(List<RouteSpec> before, List<RouteSpec> after) {
         int start = 0;

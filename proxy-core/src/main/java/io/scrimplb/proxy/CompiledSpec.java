@@ -49,9 +49,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The valid part of a spec in compiled form. Instances are immutable, so a failure to compile the next spec leaves the
- * current spec intact. State that must survive a swap, such as counters, is carried over for as long as its upstream or
- * listener exists.
+ * A proxy configuration (a spec), validated and converted to the structures that serve requests. Invalid parts are left
+ * out.
+ *
+ * <p>Instances are immutable, so a failure to compile the next spec leaves the current one intact. Runtime state, such
+ * as counters, is passed from each instance to the next for as long as its upstream or listener exists.
  */
 final class CompiledSpec {
     /** The path prefix used for all TLS passthrough routes. */
@@ -93,8 +95,8 @@ final class CompiledSpec {
     }
 
     /**
-     * Returns a compiled empty spec. Its sticky cookies are signed with a well-known key, so any proxy that uses this
-     * default recognizes the cookies.
+     * Returns a compiled spec with no listeners or routes. Specs derived from it sign their sticky session cookies with
+     * a well-known default key, so all proxies that use this default accept each other's cookies.
      */
     static CompiledSpec empty(int loops, TlsContextFactory tlsContexts) {
         return empty(loops, tlsContexts, EndpointTokens.OPEN, List.of());
@@ -120,7 +122,10 @@ final class CompiledSpec {
                 new ArrayList<>());
     }
 
-    /** Compiles the next spec. Unchanged parts cost almost nothing. */
+    /**
+     * Compiles {@code wanted} as the successor of this spec. Parts that have not changed are reused rather than
+     * compiled again.
+     */
     CompiledSpec next(ProxySpec wanted) {
         CompiledUpstreams nextUpstreams = upstreams.next(wanted.upstreams());
         List<SpecProblem> found = new ArrayList<>(nextUpstreams.problems());
@@ -185,10 +190,10 @@ final class CompiledSpec {
     }
 
     /**
-     * Creates the snapshot for the event loops.
+     * Creates the snapshot, which is the immutable view of this spec that event loops read for each request.
      *
      * @param handles the open listeners and their specs
-     * @param trust the proxies that the spec trusts
+     * @param trust the proxies whose forwarding and identity headers are trusted
      * @param leaving the listeners being closed, each mapped to the snapshot that its remaining connections use
      */
     Snapshot snapshot(
@@ -250,7 +255,10 @@ final class CompiledSpec {
         }
     }
 
-    /** Closes idle connections to removed endpoints. Must be called after the snapshot has been swapped. */
+    /**
+     * Closes idle connections to the endpoints that this spec has removed. Must be called after this spec's snapshot
+     * has taken effect.
+     */
     void retireRemoved() {
         removed().forEach(endpoint -> endpoint.state().retire());
     }
@@ -261,8 +269,8 @@ final class CompiledSpec {
     }
 
     /**
-     * Wakes the queued requests of every changed upstream so that they try again. Must be called after the snapshot has
-     * been swapped.
+     * Makes the requests queued for a changed upstream look for an endpoint again, since the change may have added one.
+     * Must be called after this spec's snapshot has taken effect.
      */
     void wakeWaiting() {
         for (String name : upstreams.changed()) {
@@ -311,7 +319,7 @@ final class CompiledSpec {
         return upstreams.checked();
     }
 
-    /** See {@link ProxyEngine#unhealthy}. */
+    /** Returns the endpoints that are failing their health checks. */
     List<UnhealthyEndpoint> unhealthy() {
         List<UnhealthyEndpoint> unhealthy = new ArrayList<>();
         for (Upstream upstream : upstreams.all()) {
@@ -334,7 +342,7 @@ final class CompiledSpec {
         return unhealthy;
     }
 
-    /** See {@link ProxyEngine#failedToStart}. */
+    /** Returns the endpoints whose application was asleep and could not be started again. */
     List<UnhealthyEndpoint> failedToStart() {
         List<UnhealthyEndpoint> failed = new ArrayList<>();
         forEachEndpoint(endpoint -> {
@@ -352,7 +360,7 @@ final class CompiledSpec {
         return failed;
     }
 
-    /** See {@link ProxyEngine#failing}. */
+    /** Returns the endpoints that were taken out of use after failures, except those that an operator has disabled. */
     List<FailingEndpoint> failing() {
         List<FailingEndpoint> failing = new ArrayList<>();
         forEachEndpoint(endpoint -> {

@@ -43,14 +43,15 @@ final class CompiledUpstreams {
     private final Map<String, Upstream> byName;
 
     /**
-     * For each upstream name, the latest spec object that was found to equal the compiled spec. The next update usually
-     * contains the same object, so an identity check can replace a deep comparison.
+     * A cache that speeds up the test for unchanged upstreams, keyed by upstream name. When an update brings a new spec
+     * object that equals the compiled one, the new object is stored here. Later updates usually pass that same object
+     * again, so a reference comparison is enough.
      */
     private final Map<String, UpstreamSpec> equalSpecs;
 
     private final Map<String, List<Endpoint>> byMember;
 
-    /** The TLS contexts in use, keyed by their trusted CAs. */
+    /** The TLS contexts for connections to endpoints. Upstreams that trust the same CAs share an entry. */
     private final Map<EndpointTlsSpec, EndpointTlsContexts> contexts;
 
     private final List<SpecProblem> problems;
@@ -148,7 +149,10 @@ final class CompiledUpstreams {
         return byName;
     }
 
-    /** Returns the named upstream, which must exist, or a placeholder for {@link RouteSpec#NOBODY}. */
+    /**
+     * Returns the named upstream, which must exist. The special name {@link RouteSpec#NOBODY}, used by routes that
+     * always answer 404, yields a placeholder.
+     */
     Upstream get(String name) {
         return name.equals(RouteSpec.NOBODY) ? Upstream.NOBODY : Objects.requireNonNull(byName.get(name));
     }

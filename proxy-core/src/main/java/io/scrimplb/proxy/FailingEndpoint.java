@@ -6,7 +6,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An endpoint that has been ejected after failures. It is probed in the background until it recovers.
+ * An endpoint that the proxy has taken out of use (ejected) after failures. It is probed in the background until it
+ * recovers.
  *
  * @param application the name of the endpoint's upstream
  * @param address the address as shown in metrics, such as {@code 10.0.0.5:3000}

@@ -5,8 +5,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A map key that consists of a host's routes and ignores the host name. It is comparable so that a hash map stays fast
- * even if a malicious backend announces many names with colliding hashes.
+ * A map key for finding hosts that are routed identically. Two keys are equal if their routes match in everything but
+ * the host name.
+ *
+ * <p>The key is comparable so that a hash map stays fast even if a malicious backend announces many names with
+ * colliding hashes.
  */
 record HostRoutes(List<RouteSpec> routes) implements Comparable<HostRoutes> {
     private static final Comparator<List<RouteSpec>> ORDER = order(Comparator.comparing(RouteSpec::upstream)

@@ -19,7 +19,11 @@ import java.util.function.Consumer;
  * listener has a route to the application. Immutable.
  */
 final class ListenerRoutes {
-    /** @param hosts number of hosts with a route to the application, at least 1 */
+    /**
+     * An application's request counters, with a reference count that tells when to discard them.
+     *
+     * @param hosts the number of hosts with a route to the application, at least 1
+     */
     private record Share(RequestCounters counters, int hosts) {}
 
     private final String listener;
@@ -82,11 +86,12 @@ final class ListenerRoutes {
     }
 
     /**
-     * Looks for compiled routes that the changed hosts can reuse. The result maps a set of routes to an unchanged host
-     * that already has them.
+     * Finds unchanged hosts whose compiled routes can be reused. For example, a domain added to an application usually
+     * has the same routes as the application's other domains.
      *
-     * <p>Only hosts that share an upstream with a changed host are examined. If the upstream itself has changed, it is
-     * skipped, because all of its hosts must be recompiled.
+     * <p>To keep the search short, it covers only the upstreams that the changed hosts use.
+     *
+     * @return a map from a list of routes to an unchanged host that has exactly those routes
      */
     private Map<HostRoutes, String> models(
             Set<String> changed,
@@ -123,7 +128,11 @@ final class ListenerRoutes {
         return models;
     }
 
-    /** @param known a cache of routes by application, to which new routes are added */
+    /**
+     * Compiles the routes of one host into a map from path prefix to route.
+     *
+     * @param known a cache of routes by application, to which new routes are added
+     */
     private Map<String, Route> byPrefix(List<RouteSpec> specs, CompiledUpstreams upstreams, Map<String, Route> known) {
         Map<String, Route> byPrefix = new HashMap<>();
         for (RouteSpec spec : specs) {
@@ -143,7 +152,13 @@ final class ListenerRoutes {
         return share == null ? new RequestCounters(application, listener, loops) : share.counters;
     }
 
-    /** @param routes the routes by application, which supply the counters of new applications */
+    /**
+     * Returns the per-application counters after a route change. An application is added when it gets its first host,
+     * and dropped when it loses its last.
+     *
+     * @param gained the change in each application's number of hosts, which may be negative
+     * @param routes the routes by application, which supply the counters of new applications
+     */
     private Map<String, Share> shares(Map<String, Integer> gained, Map<String, Route> routes) {
         gained.values().removeIf(count -> count == 0);
         if (gained.isEmpty()) {

@@ -64,7 +64,7 @@ public final class LocalHealthChecks implements AutoCloseable {
         });
     }
 
-    /** Returns whether the connection was opened by a health check. */
+    /** Returns whether one of these health checks opened the TCP connection between the given addresses. */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return loops.dialer().hasDialled(from, to);
     }

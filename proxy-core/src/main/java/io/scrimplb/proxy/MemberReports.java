@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the status reports of members directly to the state of their endpoints, without compiling a new spec.
- * Thread-safe.
+ * Applies what cluster members report about their endpoints, for example that one is draining or asleep. Reports change
+ * the endpoints' state directly, so no new spec has to be compiled. Thread-safe.
  */
 public final class MemberReports {
     private static final Logger LOG = LoggerFactory.getLogger(MemberReports.class);
@@ -51,12 +51,12 @@ public final class MemberReports {
     private final List<Endpoint> withdrawn = new ArrayList<>();
 
     /**
-     * The most recently applied spec, or null if there is none yet. The list {@link #withdrawn} is relative to this
-     * spec. Guarded by {@code this}.
+     * The most recently applied spec, or null if there is none yet. It is updated together with {@link #withdrawn}, so
+     * that an endpoint being removed is always found in one of the two. Guarded by {@code this}.
      */
     private @Nullable CompiledSpec applied;
 
-    /** Endpoints to which {@link #tryStandbys} is connecting. */
+    /** The endpoints that {@link #tryStandbys} is probing right now, tracked so that none is probed twice at once. */
     private final Set<EndpointState> tried = ConcurrentHashMap.newKeySet();
 
     MemberReports(EventLoops loops, Supplier<CompiledSpec> current, EndpointTrials trials, Prober prober) {
@@ -107,7 +107,10 @@ public final class MemberReports {
         reports.keySet().retainAll(members);
     }
 
-    /** Applies the stored reports to the endpoints of a spec before the spec takes effect. */
+    /**
+     * Applies each member's latest report to a new spec. Call this before the spec takes effect, or a request could
+     * reach a new endpoint that its member has already reported as draining.
+     */
     synchronized void applyTo(CompiledSpec next) {
         reports.forEach((member, report) -> apply(member, report, next));
         withdrawn.removeIf(MemberReports::hasFinished);
@@ -120,19 +123,23 @@ public final class MemberReports {
     }
 
     /**
-     * @param listener called with a member's name when a request is waiting for one of its sleeping endpoints; runs on
-     *     an event loop and must not block
+     * Registers a listener that is told when a request is waiting for a sleeping application, so that it can have the
+     * application started.
+     *
+     * @param listener receives the name of the member that runs the application; runs on an event loop and must not
+     *     block
      */
     public void onSleeperWanted(Consumer<String> listener) {
         trials.onSleeperWanted(endpoint -> listener.accept(endpoint.key().member()));
     }
 
     /**
-     * Returns how the proxy is using a member's endpoints. Call this after {@link #remainingWork} has completed, so
-     * that the result includes all requests that started before the latest report.
+     * Returns which of a member's endpoints receive traffic, and how many requests each has in flight. Call this after
+     * {@link #remainingWork} has completed, or requests that started just before the member's latest report may be
+     * missed.
      *
-     * @param upstreams the local names of the upstreams
-     * @return the usage by local name, omitting upstreams in which the member has no endpoint
+     * @param upstreams the upstreams of interest, by the unqualified names that the member uses
+     * @return the usage by the same names, omitting upstreams in which the member has no endpoint
      */
     public synchronized Map<String, UpstreamUsage> usage(String member, Set<String> upstreams) {
         CompiledSpec spec = applied;
@@ -153,10 +160,11 @@ public final class MemberReports {
     }
 
     /**
-     * Probes the member's endpoints that have weight 0 and have never been reached. The result is reported by {@link
-     * #usage}.
+     * Tests whether the proxy can connect to a member's standby endpoints (those with weight 0). They get no regular
+     * traffic, so only a probe can show that they are reachable. Endpoints that have been reached before are skipped.
+     * The result appears later in {@link #usage}.
      *
-     * @param upstreams the local names of the upstreams
+     * @param upstreams the upstreams to probe, by the unqualified names that the member uses
      */
     public void tryStandbys(String member, Set<String> upstreams) {
         current.get().endpointsOf(member).stream()
@@ -209,8 +217,9 @@ public final class MemberReports {
     }
 
     /**
-     * Counts the requests still in flight to a member that is draining or leaving. A draining endpoint that is absent
-     * from the result is idle and receives no new requests.
+     * Counts the requests still in flight to the endpoints that a member is draining, or to all its endpoints if it is
+     * leaving. Once the result no longer lists a draining endpoint, that endpoint is idle and will get no more
+     * requests.
      *
      * @param answer called once on an event loop, unless the proxy is closed first; must not block
      */
@@ -272,7 +281,10 @@ public final class MemberReports {
         return new RemainingWork(inFlight, needed);
     }
 
-    /** Returns whether another member has an endpoint that can take over the requests. */
+    /**
+     * Returns whether the upstream has a usable endpoint that does not belong to {@code member}, and so could do
+     * without that member.
+     */
     private static boolean hasOther(Upstream upstream, String member) {
         return upstream.endpoints().stream()
                 .anyMatch(other -> !other.key().member().equals(member)
@@ -282,10 +294,10 @@ public final class MemberReports {
     }
 
     /**
-     * The work still in flight to a member's draining endpoints.
+     * The work that a cluster member has to finish before it can stop its draining endpoints.
      *
-     * @param inFlight the number of requests and sessions per upstream. Endpoints named in the member's report also get
-     *     their own count. Counts of zero are omitted
+     * @param inFlight the number of requests and sessions by upstream name. An endpoint that is drained individually
+     *     appears as {@code upstream/endpoint}. Counts of zero are omitted
      * @param needed the upstreams that still send requests to the leaving member, because they have no other usable
      *     endpoint
      */

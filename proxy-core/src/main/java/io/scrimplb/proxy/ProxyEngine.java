@@ -59,8 +59,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The implementation of {@link ProxyServer}. It adds the features that the load balancer needs: tunnels, trees, member
- * reports, metrics and handover to another process. This class is thread-safe and is not part of the public API.
+ * The implementation of {@link ProxyServer}. It adds what the load balancer needs beyond that interface: tunnels,
+ * connections from parent load balancers, status reports from cluster members, metrics, and handing sockets over to
+ * another process. This class is thread-safe and is not part of the public API.
  */
 public final class ProxyEngine implements ProxyServer {
     /** Polling interval while waiting for all requests and connections to finish. */
@@ -147,8 +148,8 @@ public final class ProxyEngine implements ProxyServer {
         List<SpecProblem> problems = new ArrayList<>(next.problems());
         ProxyTrust trust = CompiledSpec.trust(wanted, problems);
 
-        // A listener whose address or type has changed is treated as new and gets its own handle. If both sockets can
-        // be open at once, the old listener keeps serving until the new listener has been opened successfully.
+        // Work out which listeners can keep their socket. A listener whose address or type has changed needs a new one.
+        // If it moves to a different port, the old socket keeps serving until the new one is open.
         Map<ListenerHandle, ListenerSpec> handles = new HashMap<>();
         Map<ListenerSpec, ListenerHandle> opening = new LinkedHashMap<>();
         Set<String> staying = new HashSet<>();
@@ -179,8 +180,8 @@ public final class ProxyEngine implements ProxyServer {
         compiled = next;
         members.applyTo(next);
         if (current.getAndSet(snapshot).certificates().hasChallenges()) {
-            // Disconnect banned clients. The previous snapshot had pending certificate challenges, and during those
-            // even banned clients may connect.
+            // While a certificate challenge is pending, even banned clients may connect. That was the case under the
+            // previous configuration, so disconnect any that got in.
             bannedConnections.disconnect();
         }
         rates().use(next.rateLimits());
@@ -207,8 +208,10 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Returns the listeners that are closing or were closed recently. Their remaining connections keep using the old
-     * snapshot.
+     * Finds the listeners that the new spec no longer has, but that may still have connections. Each is mapped to the
+     * outgoing snapshot, so that those connections keep their routes.
+     *
+     * @param staying the listeners of the new spec
      */
     private Map<ListenerHandle, Snapshot> leaving(Set<ListenerHandle> staying) {
         Snapshot before = context.snapshot();
@@ -224,8 +227,8 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Returns the spec to use for an already open socket: the new spec if the listener type is unchanged, otherwise the
-     * old spec.
+     * Chooses the settings for a listener's old socket while the listener moves to another port. The new settings
+     * apply, unless they are for a different type of listener, such as TCP instead of HTTP.
      */
     private static ListenerSpec asOpened(ListenerSpec wanted, ListenerSpec open) {
         return wanted.getClass() == open.getClass() ? wanted : open;
@@ -245,7 +248,7 @@ public final class ProxyEngine implements ProxyServer {
                 && open.forParents().equals(wanted.forParents());
     }
 
-    /** Returns the endpoints that have been ejected after failures. */
+    /** Returns the endpoints that the proxy has taken out of use after failures. */
     public List<FailingEndpoint> failing() {
         return compiled.failing();
     }
@@ -255,7 +258,7 @@ public final class ProxyEngine implements ProxyServer {
         return compiled.unhealthy();
     }
 
-    /** Returns the sleeping endpoints that their members failed to start. */
+    /** Returns the endpoints whose application was asleep and could not be started again. */
     public List<UnhealthyEndpoint> failedToStart() {
         return compiled.failedToStart();
     }
@@ -265,7 +268,7 @@ public final class ProxyEngine implements ProxyServer {
         return checks;
     }
 
-    /** Returns the probes that test whether the serving versions of an application respond. */
+    /** Returns the API for testing whether the currently active versions of an application still respond. */
     public VersionProbes versionProbes() {
         return trials;
     }
@@ -280,8 +283,9 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Sets the predicate that identifies admin addresses, to which the proxy must never connect. The predicate runs on
-     * event loops.
+     * Forbids the proxy to connect to admin addresses, even if a spec lists one as an endpoint.
+     *
+     * @param adminAddresses tests whether an address is an admin address; runs on event loops
      */
     public void refuseEndpoints(Predicate<InetSocketAddress> adminAddresses) {
         loops.dialer().refuse(adminAddresses);
@@ -328,8 +332,8 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Returns the endpoints whose connections are not being reused, because they recently sent bytes beyond the end of
-     * a response.
+     * Returns the endpoints that recently sent extra bytes after the end of a response. Their connections are not
+     * shared between clients, because such bytes could be mistaken for the next client's response.
      */
     public List<Endpoint> sendingSurplus() {
         long now = System.nanoTime();
@@ -355,7 +359,11 @@ public final class ProxyEngine implements ProxyServer {
         context.parents(parents);
     }
 
-    /** Returns the local destination for a target that a parent load balancer requests through its tunnel. */
+    /**
+     * Decides where to deliver a stream that a parent load balancer has opened through its tunnel to this proxy.
+     *
+     * @param target the host and port that the parent asked for
+     */
     public Destination fromParent(TunnelTarget target) {
         return listeners.fromParent(target);
     }
@@ -393,11 +401,12 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Sets the time at which the routes expire. After that, new requests and TCP sessions wait until the time is
-     * extended. By default, routes never expire.
+     * Sets the time until which the routes count as up to date. After that time, new requests and TCP sessions wait
+     * until this method is called with a later one. By default, routes never expire.
      *
-     * <p>The caller extends the time periodically. If the process is paused for long, the routes expire, so no request
-     * uses outdated routes when it resumes.
+     * <p>This protects against a long pause of the process. The caller normally extends the time periodically, but
+     * cannot do so during a pause. When the process resumes, requests therefore wait instead of following outdated
+     * routes.
      *
      * @param nanos the expiry time, as a {@link System#nanoTime()} value
      */
@@ -436,8 +445,9 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Like {@link #explain(HypotheticalRequest)}, but the text of the explanation names each endpoint by the label that
-     * {@code labels} returns for the endpoint's address.
+     * Like {@link #explain(HypotheticalRequest)}, but with custom names for the endpoints.
+     *
+     * @param labels maps an endpoint's address to the name shown in the explanation
      */
     public Explanation explain(HypotheticalRequest request, UnaryOperator<String> labels) {
         return new Explainer(

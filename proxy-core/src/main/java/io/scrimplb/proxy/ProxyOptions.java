@@ -71,8 +71,8 @@ public record ProxyOptions(
     }
 
     /**
-     * Returns the socket APIs in order of preference. {@code AUTO} omits epoll if it is unavailable, which avoids a
-     * warning.
+     * Returns the socket APIs to try, in order. Falling back from one to the next logs a warning, so {@code AUTO} lists
+     * epoll only if it is available.
      */
     List<SocketApi> socketApis() {
         return switch (transport) {
@@ -84,8 +84,8 @@ public record ProxyOptions(
     }
 
     /**
-     * Returns the TLS libraries in order of preference. {@code AUTO} omits OpenSSL on unsupported platforms, which
-     * avoids a warning.
+     * Returns the TLS libraries to try, in order. Falling back from one to the next logs a warning, so {@code AUTO}
+     * lists OpenSSL only on supported platforms.
      */
     List<TlsLibrary> tlsLibraries() {
         return switch (tlsEngine) {

@@ -45,8 +45,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class RequestWarmUp {
     /**
-     * Number of warm-up requests. It is high enough for per-connection code to reach the first JIT compiler's threshold
-     * of 200 calls.
+     * Number of warm-up requests. The JIT compiles a method after 200 calls. These requests use 300 connections, so
+     * even code that runs once per connection gets compiled.
      */
     static final int REQUESTS = 1_200;
 
@@ -59,7 +59,10 @@ final class RequestWarmUp {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Marks the end of a message. This byte does not occur in any header. */
+    /**
+     * The one-byte body of every warm-up request and response. It occurs in no header, so the end of a message can be
+     * found without parsing HTTP.
+     */
     private static final byte END = '~';
 
     private static final byte[] REQUEST = request("");

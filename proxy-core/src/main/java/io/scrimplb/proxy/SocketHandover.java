@@ -54,8 +54,9 @@ public final class SocketHandover {
     }
 
     /**
-     * Returns the file descriptors of all listeners by address and marks them as shared. Closing a shared listener does
-     * not affect another process that holds its descriptors.
+     * Starts a handover by returning the file descriptors of all listening sockets, for the caller to pass to the new
+     * process. The sockets are marked as shared, so that closing a listener here leaves its socket working in that
+     * process.
      */
     public Map<ListenAddress, List<Integer>> offer() {
         synchronized (lock) {
@@ -69,8 +70,8 @@ public final class SocketHandover {
     }
 
     /**
-     * Pauses accepting TCP connections after {@link #offer}. The kernel queues new connections until the other proxy
-     * accepts them.
+     * Stops accepting TCP connections for a while, to leave them to the proxy that is taking over. The kernel queues
+     * them until that proxy accepts them. Call this after {@link #offer}.
      *
      * @param limit the time after which this proxy resumes accepting connections
      */
@@ -84,7 +85,10 @@ public final class SocketHandover {
         }
     }
 
-    /** Sets the listening addresses that are shared with another process. */
+    /**
+     * Records that another process also uses the listening sockets at the given addresses, and that all other sockets
+     * belong to this proxy alone.
+     */
     public void shareOnly(Set<ListenAddress> addresses) {
         synchronized (lock) {
             listeners.forEachOpen((address, sockets) -> sockets.share(addresses.contains(address)));
@@ -127,8 +131,8 @@ public final class SocketHandover {
     }
 
     /**
-     * Adopts the sockets and ticket keys of the old proxy, which keeps serving all clients until {@link #accept} is
-     * called. Must be called before the first spec is applied.
+     * Adopts the listening sockets and TLS session ticket keys of the proxy being replaced. That proxy keeps serving
+     * all clients until {@link #accept} is called. Must be called before the first spec is applied.
      *
      * @param sockets file descriptors by address, which listeners reuse instead of binding; empty if there is no old
      *     proxy
@@ -165,10 +169,10 @@ public final class SocketHandover {
     }
 
     /**
-     * Starts reading the UDP ports.
+     * Starts reading the UDP ports, continuing where the previous proxy stopped.
      *
-     * @param before the state that the other proxy returned from {@link #handOver}. Its file descriptors have been
-     *     duplicated. The map is empty if the other proxy has died, or if this proxy is taking back its own ports
+     * @param before the result of the previous proxy's {@link #handOver}, with duplicates of its file descriptors. Pass
+     *     an empty map if that proxy has died, or to resume this proxy's own ports after a failed handover
      */
     public void takeOver(Map<InetSocketAddress, DatagramState> before) {
         synchronized (lock) {

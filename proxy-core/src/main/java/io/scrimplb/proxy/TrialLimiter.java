@@ -1,8 +1,9 @@
 package io.scrimplb.proxy;
 
 /**
- * Limits the number of probes started per scan, and makes each scan resume where the previous scan stopped. Otherwise,
- * a few hundred permanently failing endpoints could starve the rest. Not thread-safe.
+ * Limits how many failed endpoints are probed in one pass (a scan) over all of them. When a scan reaches the limit, the
+ * next scan continues from that point. If every scan started at the top, a few hundred dead endpoints could keep the
+ * rest from ever being probed. Not thread-safe.
  */
 final class TrialLimiter {
     private final int most;

@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class UpstreamCompiler {
     /**
-     * Minimum number of existing endpoints for slow start to apply to a new endpoint. If only one endpoint exists, it
-     * may be overloaded, so the new endpoint gets its full traffic immediately.
+     * A new endpoint's traffic is ramped up gradually only if at least this many other endpoints are working. A lone
+     * endpoint may be overloaded, so a second one gets its full share at once.
      */
     private static final int OTHERS_FOR_SLOW_START = 2;
 
@@ -70,6 +70,8 @@ final class UpstreamCompiler {
     }
 
     /**
+     * Compiles one upstream. Invalid parts are listed in the result's problems.
+     *
      * @param before the previous upstream with this name, or null if there is none
      * @param contexts a cache of TLS contexts, to which new contexts are added
      */
@@ -95,7 +97,8 @@ final class UpstreamCompiler {
         // counters.
         Map<String, EndpointCounters> counters = new HashMap<>();
         if (before != null) {
-            // Reuse endpoint state only if the settings are unchanged, because pooled connections use the old settings.
+            // An endpoint's state includes its pooled connections, so keep it only if the connection settings are
+            // unchanged. The counters are always kept.
             boolean same = before.connection().equals(wanted.connection());
             for (Endpoint endpoint : before.endpoints()) {
                 if (same) {
@@ -173,9 +176,11 @@ final class UpstreamCompiler {
     }
 
     /**
-     * Returns the schedule for ramping up traffic to endpoints that are added now, or null if they get their full
-     * traffic immediately. There is no ramp-up in a recently created upstream. In that case either all endpoints are
-     * equally new, or the proxy has just started and cannot tell which endpoints are new.
+     * Returns the schedule for gradually increasing the traffic to newly added endpoints, or null if they get their
+     * full share at once.
+     *
+     * <p>An upstream that is itself new gets no ramp-up. Either all its endpoints have just started, or the proxy has,
+     * and cannot tell which of them are new.
      */
     private static @Nullable SlowStart slowStart(UpstreamSpec wanted, @Nullable Upstream before, long now) {
         long length = wanted.health().slowStart().toNanos();

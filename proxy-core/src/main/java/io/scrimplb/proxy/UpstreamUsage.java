@@ -9,23 +9,27 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Describes how the proxy is using one member's endpoints in one upstream.
+ * The traffic that the proxy is sending to one application on one cluster member.
  *
- * @param upstream the full name of the upstream
+ * @param upstream the full name of the application's upstream
  * @param waiting the number of queued requests and sessions, or 0 if all of the member's endpoints are out of service
- * @param activity a value that changes whenever an attempt on these endpoints starts or ends
+ * @param activity a counter that grows whenever a request to these endpoints starts or ends; compare two readings to
+ *     tell whether there was traffic in between
  */
 public record UpstreamUsage(String upstream, int waiting, long activity, List<OfEndpoint> endpoints) {
     public UpstreamUsage {
         endpoints = List.copyOf(endpoints);
     }
 
-    /** Indicates whether an endpoint receives new requests, assuming that its application is not paused or asleep. */
+    /**
+     * Whether an endpoint is meant to receive new requests and, if not, why. Pausing the application or putting it to
+     * sleep does not change the role.
+     */
     public enum Role {
         SERVING,
-        /** The endpoint has weight 0. */
+        /** The endpoint gets no new clients because its weight is 0. */
         STANDBY,
-        /** The endpoint is unused because another version is serving. */
+        /** The endpoint is unused because requests go to a different version of the application. */
         WAITING,
         /** The endpoint was removed from the spec and is finishing its requests. */
         WITHDRAWN
@@ -40,7 +44,12 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
      */
     public record OfEndpoint(String name, Role role, boolean works, int requests, int streams) {}
 
-    /** @param withdrawn the member's endpoints that have been removed from this upstream */
+    /**
+     * Measures the current usage of one member's endpoints in an upstream.
+     *
+     * @param present the member's endpoints in the current spec
+     * @param withdrawn the member's endpoints that were removed from the spec but may still have requests in flight
+     */
     static UpstreamUsage of(Upstream upstream, List<Endpoint> present, List<Endpoint> withdrawn) {
         List<OfEndpoint> all = new ArrayList<>();
         long activity = 0;
@@ -50,8 +59,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
             activity += endpoint.state().counters().begun()
                     + endpoint.state().counters().ended();
         }
-        // Report a removed endpoint as serving until its retired flag is set. Until then, an event loop that still uses
-        // the previous spec may send requests to it.
+        // A removed endpoint can still get requests until the new spec has taken effect, which sets its retired flag.
+        // Report it as serving until then.
         withdrawn.forEach(
                 endpoint -> all.add(of(endpoint, endpoint.state().retired() ? Role.WITHDRAWN : Role.SERVING)));
         boolean inService =

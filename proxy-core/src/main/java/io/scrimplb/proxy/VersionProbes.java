@@ -5,12 +5,18 @@ package io.scrimplb.proxy;
  * All methods are thread-safe and non-blocking.
  */
 public interface VersionProbes {
-    /** @param listener called on an event loop when a versioned endpoint is ejected; must not block */
+    /**
+     * Registers a listener that is told when failures cause an endpoint to be taken out of use. Only endpoints that
+     * state an application version are reported.
+     *
+     * @param listener called on an event loop; must not block
+     */
     void onEjection(Runnable listener);
 
     /**
-     * Sends a request to every endpoint of the serving versions that is not known to be down. Endpoints that refuse the
-     * connection are ejected.
+     * Tests whether the active versions of an application still respond, by sending a request to each of their
+     * endpoints. Endpoints already known to be down are skipped. An endpoint that refuses the connection is taken out
+     * of use.
      *
      * @param answered called on an event loop for each response, regardless of its status; must not block
      */

@@ -15,7 +15,11 @@ public record PushSchedule(Duration period, Duration jitter) {
      */
     public static final int PRUNE_PERIODS = 10;
 
-    /** @throws IllegalArgumentException if a value is out of range */
+    /**
+     * Validates the schedule.
+     *
+     * @throws IllegalArgumentException if a value is out of range
+     */
     public PushSchedule {
         if (period.compareTo(Duration.ofSeconds(1)) < 0) {
             throw new IllegalArgumentException("push-period must be at least 1s");

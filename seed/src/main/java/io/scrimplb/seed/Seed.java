@@ -15,7 +15,11 @@ public record Seed(String address, int port, @Nullable Instant updated) {
     /** The default cluster port. */
     public static final int DEFAULT_PORT = 9999;
 
-    /** @throws IllegalArgumentException if the address is blank or the port is out of range */
+    /**
+     * Validates the seed and removes any brackets from its address.
+     *
+     * @throws IllegalArgumentException if the address is blank or the port is out of range
+     */
     public Seed {
         address = IpLiteral.withoutBrackets(address.strip());
         if (address.isEmpty()) {

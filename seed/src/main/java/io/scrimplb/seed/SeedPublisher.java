@@ -33,10 +33,16 @@ public final class SeedPublisher implements AutoCloseable {
     /** The longest time that {@link #withdraw} takes. */
     public static final Duration WITHDRAW_LIMIT = Duration.ofSeconds(2);
 
-    /** Number of conflicts after which a push fails. This is enough for a dozen load balancers that start together. */
+    /**
+     * How often to try writing the seed list when other load balancers keep changing it at the same time. This is
+     * enough for a dozen load balancers that start together.
+     */
     static final int MAX_ATTEMPTS = 12;
 
-    /** Maximum retry delay after the first conflict. It increases by the same amount with each further conflict. */
+    /**
+     * After a write conflict, the retry waits for a random time of up to this value multiplied by the number of
+     * conflicts so far.
+     */
     static final int CONFLICT_BACKOFF_MILLIS = 60;
 
     /**
@@ -45,9 +51,8 @@ public final class SeedPublisher implements AutoCloseable {
     static final int MAX_REPEATS = 3;
 
     /**
-     * Minimum delay between writing this load balancer's address and reading it back to verify the write. The actual
-     * delay is random and up to twice as long. By then, any concurrent write that could overwrite the address has
-     * finished.
+     * How long to wait after publishing the address before checking that it is still in the store. The wait lets any
+     * competing write, which could erase the address, finish first. A random delay of up to the same length is added.
      */
     private static final Duration CHECK_AFTER = Duration.ofMillis(500);
 
@@ -90,8 +95,8 @@ public final class SeedPublisher implements AutoCloseable {
     private int failuresInARow;
     private int repeats;
     /**
-     * True if this load balancer wrote its address repeatedly and still did not find it in the store. While this flag
-     * is set, a write counts as successful only after the address has been read back.
+     * Whether the store seems to be losing writes: our address was still missing after several attempts. While this is
+     * set, a write counts as successful only once the address has been read back.
      */
     private boolean unseen;
 
@@ -176,7 +181,10 @@ public final class SeedPublisher implements AutoCloseable {
         }
     }
 
-    /** Schedules the next push, which happens early if this load balancer's address changes. */
+    /**
+     * Publishes this load balancer's address again once the time {@code left} has passed, or sooner if the address
+     * changes.
+     */
     private void rest(Duration left) {
         Duration look = own.pollInterval();
         Duration step = look.isZero() || look.compareTo(left) > 0 ? left : look;
@@ -200,8 +208,9 @@ public final class SeedPublisher implements AutoCloseable {
     }
 
     /**
-     * Checks that this load balancer's address is still in the store. If the address is missing, pushes it again, up to
-     * {@link #MAX_REPEATS} times. If no repeat is needed or allowed, waits for the next periodic push.
+     * Reads the store back to verify that {@code seed}, this load balancer's address, has not been overwritten. A
+     * missing address is written again at once, up to {@link #MAX_REPEATS} times. After that, the regular schedule
+     * resumes.
      */
     private void check(Seed seed) {
         if (closed) {
@@ -217,8 +226,7 @@ public final class SeedPublisher implements AutoCloseable {
         }
         if (wiped && !unseen && repeats < MAX_REPEATS) {
             repeats++;
-            // Start at attempt 2, so that the push counts as a retry. Unlike a first attempt, a retry is always
-            // verified by reading the entry back.
+            // Pass attempt number 2, so that this write is verified too. A first attempt may skip the verification.
             time.timer().after(Duration.ZERO, () -> push(2));
             return;
         }

@@ -128,8 +128,8 @@ public final class SeedSet {
     }
 
     /**
-     * Returns a copy in which {@code own} is added or renewed, and seeds not renewed within {@code pruneAfter} are
-     * removed.
+     * Returns a copy in which {@code own}, this load balancer's address, is listed with the timestamp {@code now}.
+     * Entries older than {@code pruneAfter} are removed.
      *
      * <p>An entry without a valid {@code updated} time is kept. It may belong to a live member that runs the original
      * Scrimp LB, which writes no timestamps.
@@ -195,7 +195,10 @@ public final class SeedSet {
         return updated != null && updated.isAfter(now.plusSeconds(1));
     }
 
-    /** Drops the oldest entries until both limits are met. Entries that cannot be read count as the oldest. */
+    /**
+     * Drops the oldest entries, but never {@code own}, until the document is within {@code MAX_SEEDS} and {@code
+     * MAX_BYTES}. Entries that cannot be read count as the oldest.
+     */
     private SeedSet withinLimits(Seed own) {
         ArrayNode entries = entries();
         int excess = toJson().length - MAX_BYTES;

@@ -1,7 +1,8 @@
 package io.scrimplb.seed;
 
 /**
- * Read and write access to a provider's seed object. Thread-safe. Calls block until the source responds or times out.
+ * Reads and writes the "seed object", the shared JSON document that lists the load balancers' addresses. Thread-safe.
+ * Calls block until the source responds or times out.
  */
 public interface SeedStore {
     /**
@@ -13,7 +14,7 @@ public interface SeedStore {
     SeedSnapshot read() throws SeedException;
 
     /**
-     * Replaces the seed object if it still has this version.
+     * Stores {@code seeds}, provided that the stored document still has the {@code version} that was read.
      *
      * @throws SeedConflictException if another member changed it since it was read; nothing is written
      * @throws SeedException if the store cannot be written

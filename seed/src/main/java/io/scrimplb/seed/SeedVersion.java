@@ -8,7 +8,9 @@ public sealed interface SeedVersion {
     /** The seed object did not exist. A write succeeds only if the object still does not exist. */
     record Absent() implements SeedVersion {}
 
-    /** There was an object, but the store has no versions. The write cannot be conditional. */
+    /**
+     * The seed object exists, but the store gave no version for it. A write therefore cannot detect concurrent changes.
+     */
     record Untagged() implements SeedVersion {}
 
     /** The store's own tag for the version, such as an ETag. */

@@ -139,9 +139,8 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Returns whether this member is ready to announce. A load balancer joins the cluster before it has read its own
-     * applications. If it sent an empty announcement then, its peers would drop the applications that it announced
-     * before restarting.
+     * Returns whether this member may send its announcement yet. A restarting load balancer must wait until it has read
+     * its own applications. Otherwise it would announce an empty list, and its peers would stop serving them.
      */
     private boolean speaks() {
         return view.self().role() == Role.BACKEND || !own.current().equals(Announcement.NONE);
@@ -246,10 +245,11 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Tells a backend what this load balancer's registry found wrong with its applications. The report also includes
-     * any problems that this class found in the announcement.
+     * Tells a backend what is wrong with its applications. The report combines {@code problems} with any problems found
+     * when its announcement was received.
      *
-     * @param problems replaces the list from the previous call; may be empty
+     * @param problems the findings of this load balancer's registry; replaces the list from the previous call and may
+     *     be empty
      */
     public void report(String backendId, List<String> problems, long now) {
         if (view.member(backendId).filter(member -> !isSelf(member)).isPresent()) {

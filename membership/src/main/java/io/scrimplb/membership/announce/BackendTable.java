@@ -163,8 +163,8 @@ public final class BackendTable {
     }
 
     /**
-     * Handles a backend's report of its load, health and drain state. Returns the report without any applications that
-     * the backend has not announced, so that made-up names cannot use up memory.
+     * Checks a backend's report of its load, health and drain state, and returns a cleaned copy. The copy mentions only
+     * applications that the backend has announced, so that made-up names cannot use up memory.
      *
      * <p>Returns empty if the report is outdated or the backend's announcement has not arrived yet. Nothing is lost,
      * because backends repeat these reports.
@@ -259,10 +259,10 @@ public final class BackendTable {
     }
 
     /**
-     * Handles a backend's reply that its announcement is still at {@code revision}. Returns the backend's updated entry
-     * if {@code facts} changed it, and otherwise empty.
+     * Handles a backend's reply that its announcement is still at {@code revision}.
      *
      * @param facts the backend's address, credential and permissions, taken from its connection
+     * @return the stored announcement with the new {@code facts}, or empty if nothing changed
      */
     public Optional<Known> unchanged(String id, long revision, MemberFacts facts, long now) {
         Backend backend = backends.get(id);
@@ -368,8 +368,8 @@ public final class BackendTable {
         private final Member member;
         private @Nullable Known known;
         /**
-         * The backend's address, credential and permissions as this load balancer has verified them, or null if the two
-         * have not been connected yet.
+         * The backend's address, credential and permissions, taken from its connection to this load balancer. Null
+         * until it has connected.
          */
         private @Nullable MemberFacts proved;
         /**

@@ -37,8 +37,8 @@ public final class OwnAnnouncement {
     private final boolean token;
     private volatile Announcement current = Announcement.NONE;
     /**
-     * The highest revision passed to {@code announce}, used to detect outdated calls. The revision of {@link #current}
-     * can be higher, because it is raised on every change. Guarded by this.
+     * The highest revision that a caller has passed to {@code announce}. A call with a lower one is outdated. {@link
+     * #current} cannot be used for that check, because this class raises its revision on every change. Guarded by this.
      */
     private long lastRequested = Long.MIN_VALUE;
 
@@ -110,9 +110,9 @@ public final class OwnAnnouncement {
     }
 
     /**
-     * Removes optional details from {@code applications} to make them fit in one announcement. The notes on where each
-     * application is defined go first. If that is not enough, custom error pages go too, largest first. The size is
-     * rechecked after batches of 1, 2, 4 and so on.
+     * Shrinks {@code applications} if they do not fit in one announcement. First removes the {@code definedIn} texts,
+     * which are only for display. If that is not enough, removes custom error pages, largest first, in batches that
+     * double in size.
      */
     private void makeRoom(List<Application> applications, List<String> problems) {
         if (fitting(applications) == applications.size()) {

@@ -23,9 +23,9 @@ final class OwnCondition {
     static final long REPEAT_MILLIS = 10_000;
 
     /**
-     * How often to resend the report once the backend is stable, meaning that all applications are ready and only the
-     * load has changed for {@link #SETTLE_MILLIS}. This must stay below 30 s, after which load balancers discard a load
-     * report.
+     * A longer resend interval for a stable backend. A backend is stable if all its applications are ready and nothing
+     * but its load has changed for {@link #SETTLE_MILLIS}. Keep this below 30 s, after which load balancers discard a
+     * load report.
      */
     static final long SETTLED_REPEAT_MILLIS = 25_000;
 
@@ -41,14 +41,14 @@ final class OwnCondition {
     private BackendCondition sent = NORMAL;
     private long sentAt = Long.MIN_VALUE / 2;
     /**
-     * When a drain or readiness change was last sent. Such changes are rate-limited from this time rather than from the
-     * last message, so that a routine resend cannot delay them.
+     * When a change in draining or readiness was last sent. The rate limit for these urgent changes counts from here,
+     * so that routine messages do not delay them.
      */
     private long changeSentAt = Long.MIN_VALUE / 2;
 
     /**
-     * When the current stable period began: at the last drain or readiness change sent, or else at the first message.
-     * After {@code SETTLE_MILLIS} of stability, messages are repeated less often.
+     * The time since which nothing but the load has changed. Once that has lasted for {@code SETTLE_MILLIS}, messages
+     * are repeated less often.
      */
     private long unsettledAt;
 

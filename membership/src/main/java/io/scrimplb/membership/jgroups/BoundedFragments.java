@@ -75,8 +75,8 @@ final class BoundedFragments extends FRAG2 {
         }
         Map<Long, FragEntry> incomplete = fragment_list.get(sender);
         if (incomplete != null && incomplete.size() >= MAX_INCOMPLETE && !incomplete.containsKey(header.id)) {
-            // Discard the sender's incomplete messages, because there are too many. Fragments arrive reliably and in
-            // order, so the missing ones are not going to arrive. They were probably rejected before the sender joined
+            // The sender has too many half-received messages, so discard them. Fragments arrive in order, which means
+            // that the gaps will never be filled. The missing fragments were probably rejected before the sender joined
             // the view.
             refused.increment();
             clearFragmentsFor(sender);

@@ -17,17 +17,17 @@ import org.jgroups.util.Table;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' reliable multicast with memory limits. It rejects sequence numbers that do not fit in the {@link
- * BoundedTable}. Stability messages, which cause sent messages to be discarded, are accepted only from the coordinator.
+ * JGroups' reliable multicast, hardened against hostile members. A {@link BoundedTable} limits the memory for messages
+ * that arrive out of order. Also, only the coordinator may send "stability" messages, which tell members to discard the
+ * copies that they keep for retransmission.
  */
 final class BoundedMulticast extends NAKACK2 {
     private static final short STABLE_ID = ClassConfigurator.getProtocolId(STABLE.class);
     private static final int HEADER_BYTES = 128;
 
     /**
-     * How many times the retransmission task runs after each message. The task sends out the last sequence number,
-     * which lets other members detect a lost message. It must run more than once, because JGroups does not send that
-     * number on the first run.
+     * How many times the retransmission task runs after each message. Once is not enough: only on a later run does
+     * JGroups broadcast its latest sequence number, from which other members notice a lost message.
      */
     private static final int RUNS = 4;
 

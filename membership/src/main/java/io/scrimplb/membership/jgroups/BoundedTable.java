@@ -25,10 +25,8 @@ final class BoundedTable extends Table<Message> {
     static final long WAITING_BYTES = 8L * 1024 * 1024;
 
     /**
-     * Maximum bytes buffered for a sender with a join token; 500 such senders use 32 MB. A small buffer suffices
-     * because they resend only one application message at a time.
-     *
-     * <p>This limit also applies to multicasts, which never carry application messages.
+     * The buffer limit for a sender that uses a join token; 500 such senders need 32 MB. It can be small, because these
+     * senders resend only one application message at a time, and their multicasts carry no application data.
      */
     static final long TOKEN_WAITING_BYTES = 64L * 1024;
 
@@ -67,8 +65,8 @@ final class BoundedTable extends Table<Message> {
                 refused.increment();
                 return false;
             }
-            // Pass resizes=true, whatever the caller asked for. JGroups passes false when it has called resize() for a
-            // whole batch, but our override may have ignored that call.
+            // Always allow the table to grow here. For a batch, JGroups calls resize() up front and then passes
+            // resizes=false, but our resize() may have ignored that call.
             boolean added = super._add(seqno, element, true, filter);
             if (added) {
                 waitingBytes += weight;

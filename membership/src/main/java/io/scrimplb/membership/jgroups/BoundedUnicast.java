@@ -31,11 +31,14 @@ final class BoundedUnicast extends UNICAST3 {
     static final long UNACKNOWLEDGED_BYTES = 4L * 1024 * 1024;
     /** Maximum size of the unacknowledged messages to all members together. */
     static final long ALL_UNACKNOWLEDGED_BYTES = 32L * 1024 * 1024;
-    /** Maximum size of the messages buffered per sender while waiting for the connection's first message. */
+    /**
+     * Maximum bytes of "early" messages to buffer per sender. A message is early if it arrives while the first message
+     * of its connection is still missing.
+     */
     static final long EARLY_BYTES = 256L * 1024;
     /**
-     * Like {@code EARLY_BYTES}, limits the bytes that are buffered until a connection's first message arrives. This
-     * lower limit applies to each sender that uses a join token, so 500 such senders need 8 MB.
+     * A lower {@code EARLY_BYTES} limit for senders that use a join token. With it, 500 such senders can occupy at most
+     * 8 MB.
      */
     static final long TOKEN_EARLY_BYTES = 16L * 1024;
 
@@ -52,16 +55,16 @@ final class BoundedUnicast extends UNICAST3 {
     private final Predicate<Address> restricted;
     private final RetransmitTimer retransmits = new RetransmitTimer(xmit_interval, 1, this::retransmitNow);
     /**
-     * Whether the sender that this thread is handling uses a join token. The flag is read when the sender's message
-     * table is created.
+     * Tells {@code createTable} whether the sender uses a join token. A thread-local is needed because JGroups does not
+     * pass the sender to that method.
      */
     private final ThreadLocal<Boolean> token = ThreadLocal.withInitial(() -> false);
 
     /**
-     * Tracks the messages sent to one member.
+     * The send buffer space that is reserved for one recipient.
      *
-     * @param bytes the bytes sent since the member last had no unacknowledged messages
-     * @param entering the number of messages being sent that may not be in JGroups' send window yet
+     * @param bytes the bytes sent since the recipient last caught up with its acknowledgements
+     * @param entering the number of sends in progress, whose messages JGroups may not have stored yet
      */
     private record Sent(long bytes, int entering) {
         static final Sent NOTHING = new Sent(0, 0);
@@ -118,8 +121,9 @@ final class BoundedUnicast extends UNICAST3 {
     @Override
     protected void handleDataReceived(Address sender, long seqno, short connection, boolean first, Message message) {
         retransmits.wake(timer);
-        // Check whether the connection's first message has arrived. If not, getReceiverEntry() also asks the sender to
-        // resend it. The superclass makes the same call again, but JGroups rate-limits those requests.
+        // If the connection's first message is still missing, JGroups will buffer this one, so apply the size limit. As
+        // a side effect, getReceiverEntry() requests the missing message. The superclass calls it again, which is
+        // harmless because the requests are rate-limited.
         if (getReceiverEntry(sender, seqno, first, connection, message.dest()) != null) {
             early.remove(sender);
         } else if (!entersEarly(sender, message)) {
@@ -215,8 +219,8 @@ final class BoundedUnicast extends UNICAST3 {
     }
 
     /**
-     * Returns an upper bound on the number of unacknowledged messages to a member. Call this only while updating an
-     * entry of {@link #sent}. A message that is entering the window may be counted twice but is never missed.
+     * Returns how many messages {@code member} has not acknowledged yet. The result may be too high, because a message
+     * that is just being sent can be counted twice. Call this only while updating an entry of {@link #sent}.
      */
     private long waiting(Address member, Sent held) {
         Table<Message> window = getSendWindow(member);

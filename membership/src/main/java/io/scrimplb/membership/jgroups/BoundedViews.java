@@ -38,7 +38,10 @@ final class BoundedViews extends GMS {
      * Maximum amount by which a new view id may exceed the current id. Partitions increment their ids independently.
      */
     static final long MAX_STEP = 1_000_000;
-    /** Maximum id of the first view. It is far above any real id and far below the largest possible id. */
+    /**
+     * The highest view id that a member accepts when it first joins. No real cluster gets near it, and it leaves ample
+     * room for later ids.
+     */
     private static final long MAX_FIRST = 1L << 48;
 
     private final LongAdder refused = new LongAdder();
@@ -140,8 +143,8 @@ final class BoundedViews extends GMS {
                     && distinct(delta.getNewMembers())
                     && distinct(delta.getLeftMembers());
         }
-        // During a merge, apply the rules for merged views to an ordinary VIEW message too. That is how this member's
-        // coordinator forwards the merged view.
+        // A merged view may have a much higher id than the current one. Allow that even in an ordinary VIEW message
+        // during a merge, because our coordinator forwards the merged view that way.
         return possible(next, whole || (!restricted && next instanceof MergeView && merger.isMergeInProgress()))
                 && (!restricted || rules.plausible(next.getMembersRaw(), view))
                 && known(read.val2(), next);
@@ -220,7 +223,10 @@ final class BoundedViews extends GMS {
         return consistent(digest);
     }
 
-    /** Returns whether a digest is complete and does not run too far ahead of the locally known sequence numbers. */
+    /**
+     * Returns whether the sequence numbers in {@code digest} are plausible. None may be missing, or be far ahead of
+     * what this member has received from the same sender.
+     */
     private boolean consistent(Digest digest) {
         Digest mine = view == null ? null : getDigest();
         try {

@@ -31,8 +31,8 @@ record ClusterIntervals(
     private static final long MAX_REPORT_MILLIS = 2_000;
 
     /**
-     * Controls how fast the intervals grow with the cluster size. Above {@link #FULL_SPEED_MEMBERS}, an interval grows
-     * by 100% of its base value for each group of this many additional members.
+     * Controls how fast the intervals grow in clusters larger than {@link #FULL_SPEED_MEMBERS}. This many extra members
+     * double an interval, twice as many triple it, and so on.
      */
     private static final double MEMBERS_PER_STEP = 18.75;
 

@@ -31,12 +31,12 @@ record ClusterStack(
     private static final Logger LOG = LoggerFactory.getLogger(ClusterStack.class);
 
     /**
-     * Counters since the start. Thread-safe.
+     * Counts of the messages dropped since startup. Thread-safe.
      *
-     * @param refusedMessages messages of JGroups' protocols that our rules refused
-     * @param refusedFragments fragments of messages that our rules refused
-     * @param unsentMessages messages that were dropped because the receiver acknowledges nothing
-     * @param overflowedMessages messages that were dropped unread because too many waited
+     * @param refusedMessages JGroups protocol messages that failed validation
+     * @param refusedFragments message fragments that failed validation
+     * @param unsentMessages outgoing messages whose recipient had stopped acknowledging
+     * @param overflowedMessages incoming messages that did not fit in the queue
      */
     record Counts(
             LongSupplier refusedMessages,
@@ -67,7 +67,10 @@ record ClusterStack(
     private static final long IDLE_THREAD_MILLIS = 30_000;
     /** How long a suspected member has to respond. */
     private static final long VERIFY_MILLIS = 300;
-    /** This and the next two constants are the timeouts for acknowledging a leave, a merge and a view. */
+    /**
+     * How long a leaving member waits for the coordinator's confirmation. The next two constants limit the wait for
+     * replies to a merge and to a new view.
+     */
     private static final long LEAVE_MILLIS = 1_000;
 
     private static final long MERGE_MILLIS = 2_000;

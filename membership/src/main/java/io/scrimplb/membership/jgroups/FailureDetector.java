@@ -193,11 +193,11 @@ final class FailureDetector extends FailureDetection {
     }
 
     /**
-     * Returns whether a message is a liveness check sent to this backend by a backend outside its view. Such checks
-     * must go unanswered.
+     * Returns whether {@code message} is an "are you alive?" check between two backends, from a sender outside our
+     * view.
      *
-     * <p>The sender has lost its load balancers and wrongly expects this backend to become its coordinator. An answer
-     * would keep it waiting forever. Without one, it gives up and creates its own view.
+     * <p>Such a check must go unanswered. The sender has lost its load balancers and wrongly expects us to take over as
+     * its coordinator. If we answered, it would wait forever instead of creating its own view.
      */
     private boolean isVerificationByOutsider(Message message) {
         return message.getHeader(VERIFY_ID) != null

@@ -19,7 +19,8 @@ final class HeartbeatPartners {
     private HeartbeatPartners() {}
 
     /**
-     * Returns the members that {@code self} monitors. A head monitors all members, and other members monitor the heads.
+     * Returns the members whose heartbeats {@code self} monitors. The few central members ("heads", normally the load
+     * balancers) monitor everyone. All others monitor only the heads.
      *
      * @return the monitored members, excluding {@code self}
      */

@@ -49,8 +49,8 @@ import org.slf4j.LoggerFactory;
 public final class JGroupsMembership implements Membership {
     private static final Logger LOG = LoggerFactory.getLogger(JGroupsMembership.class);
     /**
-     * How long a starting load balancer waits for the seed source before it creates its own cluster, to be merged
-     * later.
+     * How long a starting load balancer waits for the seed list. After that it creates its own cluster, which can merge
+     * with an existing one later.
      */
     private static final long FIRST_SEEDS_MILLIS = 2_000;
     /** Maximum seed polling interval for a backend that has no load balancer. */
@@ -425,7 +425,7 @@ public final class JGroupsMembership implements Membership {
         }
     }
 
-    /** Returns whether the view contains no other load balancer, in which case the seeds may lead to one. */
+    /** Returns whether the view contains no load balancer other than this member. */
     private boolean missesLoadBalancer() {
         ClusterView view = dispatcher.view();
         return view.members().stream()
@@ -434,10 +434,11 @@ public final class JGroupsMembership implements Membership {
     }
 
     /**
-     * Returns whether no other load balancer is available, in which case the seeds should be polled frequently.
+     * Returns whether this member needs to look for a load balancer, and should therefore poll the seeds frequently.
      *
-     * <p>A backend also treats suspected load balancers as unavailable. It cannot wait for them to leave its view: a
-     * backend that the load balancers refuse may never receive another view.
+     * <p>A load balancer looks while it has no peer. A backend starts as soon as it suspects that all load balancers
+     * have failed. It does not wait for a view that confirms this, because it may never get one if they are refusing
+     * it.
      */
     private boolean searches() {
         ClusterView view = dispatcher.view();
@@ -458,8 +459,8 @@ public final class JGroupsMembership implements Membership {
     }
 
     /**
-     * Handles a new cluster view. Rereads the seeds when this member no longer sees any other load balancer. A backend
-     * also rereads them when it suspects that all load balancers have failed.
+     * Adapts the heartbeat intervals to a new cluster view. If this member has just lost contact with the last load
+     * balancer, also rereads the seeds to find another.
      */
     private void viewChanged(ClusterView view) {
         viewLog.changed(view);

@@ -66,14 +66,14 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     private final QueueBudget secretHolders = QueueBudget.ofSecrets();
     private final QueueBudget tokenHolders = QueueBudget.ofTokens();
     /**
-     * Members whose messages were dropped. A member stays in this set until the announcement exchange is told about the
-     * loss.
+     * The ids of the members for which a "message dropped" task is already queued. This keeps a flood of messages from
+     * queueing a flood of tasks.
      */
     private final Set<String> withDroppedMessages = ConcurrentHashMap.newKeySet();
 
     /**
-     * Members that have a new connection. A member stays in this set until the announcement exchange is told about the
-     * connection.
+     * The ids of the members for which a "new connection" task is already queued, so that each has at most one such
+     * task.
      */
     private final Set<String> reconnected = ConcurrentHashMap.newKeySet();
 
@@ -282,8 +282,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     }
 
     /**
-     * Drops a message and schedules a request for the sender's announcement, in case the message contained it. At most
-     * one such task is queued per sender.
+     * Counts a dropped message. It may have been an announcement, so the sender will be asked to announce again. At
+     * most one such task is queued per sender.
      */
     private void drop(String sender) {
         dropped.increment();
@@ -317,8 +317,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     }
 
     /**
-     * Returns the member's authenticated address if it is connected. A view created by another member may contain a
-     * forged address.
+     * Replaces an address from a view with the one that the member itself presented when it connected, because the
+     * view's creator could have forged it. Returns {@code address} if the member is not connected.
      */
     private Address proved(Address address) {
         RemoteMember peer = address instanceof org.jgroups.util.UUID id ? peer(id) : null;

@@ -27,8 +27,8 @@ final class MergeSteps extends Merger {
     private final LongSupplier highestId;
 
     /**
-     * The last merge in which this member responded on behalf of other members. They rely on this member to forward the
-     * merged view.
+     * The last merge in which this member represented a partition of several members. It must forward the resulting
+     * view to them.
      */
     private volatile @Nullable MergeId answeredForOthers;
 
@@ -77,10 +77,10 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Reports a view id one higher than any seen so far, so that the merge leader skips that id.
+     * Answers the merge leader, overstating this member's highest view id by one.
      *
-     * <p>A regular view change may be about to use the skipped id. If the merged view used it too, each member would
-     * keep whichever view arrived first, and the members would disagree.
+     * <p>This keeps the merged view from taking the next id, which a concurrent join or leave may be about to use.
+     * Given two views with the same id, each member would keep whichever arrived first, and the members would disagree.
      */
     @Override
     protected void sendMergeResponse(Address leader, View view, Digest digest, MergeId merge) {
@@ -94,8 +94,8 @@ final class MergeSteps extends Merger {
     /**
      * Sends the merged view to each partition's coordinator, which normally forwards it to its members.
      *
-     * <p>If a coordinator has a join token, the view is also sent directly to its members. They would reject a view
-     * from that coordinator if it adds a load balancer.
+     * <p>A coordinator that joined with a token is not trusted to introduce load balancers, so its members would reject
+     * the forwarded view. They get their own copy instead.
      */
     @Override
     protected void sendMergeView(Collection<Address> coordinators, MergeData merged, MergeId merge) {

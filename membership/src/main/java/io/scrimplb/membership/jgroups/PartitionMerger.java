@@ -47,8 +47,8 @@ final class PartitionMerger extends MERGE3 {
     /** How long to wait for replies before comparing views. */
     private static final long SETTLE_MILLIS = 150;
     /**
-     * Minimum interval between reactions of the same kind to other members' reports. Without it, two partitions could
-     * trigger each other forever.
+     * Minimum interval between replies to view reports from other partitions. A reply is itself a report, so without a
+     * limit two partitions could answer each other forever.
      */
     private static final long PAUSE_MILLIS = 1_000;
     /**
@@ -57,7 +57,7 @@ final class PartitionMerger extends MERGE3 {
      */
     private static final int MAX_CONTACTED = 32;
 
-    /** Number of reports sent at the normal rate after the last sign of a change. */
+    /** After the cluster changes, a member reports its view this many times at the normal rate before slowing down. */
     private static final int UNSETTLED_REPORTS = 10;
 
     /** Interval between reports to members of the same view once the cluster is stable. */
@@ -72,12 +72,15 @@ final class PartitionMerger extends MERGE3 {
     private final AtomicLong lastAnswer = longAgo();
     private final AtomicLong lastIntroduction = longAgo();
     /**
-     * When a tenant's view report last made this member contact another partition's coordinator. Tenants have their own
-     * rate limit for this, so that they cannot use up the limit for trusted members.
+     * Like {@code lastIntroduction}, rate-limits our messages to the coordinators of other partitions. This separate
+     * limit covers those prompted by members with join tokens, so that they cannot crowd out trusted members.
      */
     private final AtomicLong lastRestrictedIntroduction = longAgo();
 
-    /** Whether the next report comes only after {@link #SETTLED_MILLIS}. */
+    /**
+     * Whether the cluster is stable and complete, so that this member reports its view only every {@link
+     * #SETTLED_MILLIS}.
+     */
     private volatile boolean resting;
 
     /**
@@ -111,7 +114,10 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /** Resumes reporting at the normal rate because the cluster may have changed. Does not block. */
+    /**
+     * Makes this member report its view frequently again, because the cluster may have split or changed. Does not
+     * block.
+     */
     void unsettle() {
         if (unsettledReports.getAndSet(UNSETTLED_REPORTS) == 0) {
             timer.execute(this::restartTasks, false);
@@ -126,7 +132,9 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /** Resumes reporting if the newly read seeds may lead to another partition. */
+    /**
+     * Resumes the search for other partitions if the newly read seeds include an address outside this member's view.
+     */
     void seedsRead() {
         if (resting && !outsiders().isEmpty()) {
             unsettle();
@@ -150,8 +158,8 @@ final class PartitionMerger extends MERGE3 {
     @Override
     public Object down(Event event) {
         if (event.getType() == Event.TMP_VIEW) {
-            // Hide this advance notice of a view from the superclass, which would stop its periodic tasks until the
-            // view is installed. If the view has already been installed during a merge, the tasks would never restart.
+            // Hide TMP_VIEW (advance notice of a view) from the superclass. It would stop its periodic tasks until that
+            // view is installed. During a merge the installation may come first, and the tasks would then stay stopped.
             return down_prot.down(event);
         }
         if (event.getType() == Event.VIEW_CHANGE) {
@@ -202,8 +210,8 @@ final class PartitionMerger extends MERGE3 {
             unsettle();
         }
         boolean leftOut = isLeftOut(sender, id, mine) || followsPredecessor(sender, id.getCreator(), mine);
-        // Before a merge, JGroups queries one member for each view id that differs from ours. If the sender was left
-        // out of an earlier merge, record it under a unique view id, so that it is certain to be queried.
+        // Make sure that a sender who missed an earlier merge is included in the next. JGroups contacts only one member
+        // per view id, so record this sender under a view id of its own.
         super.addInfo(sender, leftOut ? new ViewId(sender, id.getId()) : id, name, address);
         if (address == null) {
             return;
@@ -231,8 +239,9 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns whether a backend is outside the view and still follows an outdated coordinator. A coordinator is
-     * outdated if a new load balancer process has replaced it at the same address.
+     * Returns whether {@code member} is a backend that was stranded by a load balancer's restart. Such a backend is
+     * missing from our view, and still regards the old process as its {@code coordinator}. The restart is recognized by
+     * a new load balancer at the same address.
      */
     private static boolean followsPredecessor(Address member, Address coordinator, View mine) {
         return !mine.containsMember(member)
@@ -245,8 +254,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns whether a member has been left out of the local view. This is the case if the local view contains the
-     * member's coordinator but not the member, and is at least as new as the member's view.
+     * Returns whether {@code member} was left behind by its own coordinator, for example in a merge. The coordinator
+     * has moved on to our view ({@code mine}), but the member is still in {@code theirs}.
      */
     private static boolean isLeftOut(Address member, ViewId theirs, View mine) {
         return !mine.containsMember(member)
@@ -254,7 +263,10 @@ final class PartitionMerger extends MERGE3 {
                 && theirs.getId() <= mine.getViewId().getId();
     }
 
-    /** Validates view responses, the only one of the three message types with a payload. */
+    /**
+     * Validates a view sent by another member before it is used in a merge. Messages without a payload contain no view
+     * and go straight to JGroups.
+     */
     @Override
     protected @Nullable Object handle(MergeHeader header, Message message) {
         if (!message.hasArray()) {
@@ -297,8 +309,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns a view that lets a member join the merge on its own. With this view, the member neither leads the merge
-     * nor brings in other members.
+     * Builds a substitute for the view that {@code member} reported. The substitute gets the member included in the
+     * merge, but does not let it lead the merge or bring in other members.
      */
     private static View onlyItself(Address member, View theirs, View mine) {
         Address coordinator = mine.getCoord();
@@ -306,9 +318,9 @@ final class PartitionMerger extends MERGE3 {
         // Make sure that the id differs from our own view's id. Otherwise JGroups would treat the two views as equal,
         // even though their members differ.
         long number = id == mine.getViewId().getId() ? id - 1 : id;
-        // A backend that does not know our coordinator would ignore its messages. List that backend alone in the view,
-        // so that the merge leader queries it directly. This is only safe for a backend under a load balancer; in other
-        // cases, JGroups might pick the lone member as merge leader.
+        // If the member does not know our coordinator, it would ignore the coordinator's messages. List it alone, so
+        // that the merge leader contacts it directly. JGroups must not pick the lone member as leader, so do this only
+        // if it is a backend and our coordinator is a load balancer.
         return !theirs.containsMember(coordinator)
                         && MemberAddress.isLoadBalancer(coordinator)
                         && !MemberAddress.isLoadBalancer(member)

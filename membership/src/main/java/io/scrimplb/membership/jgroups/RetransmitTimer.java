@@ -12,8 +12,8 @@ import org.jgroups.util.TimeScheduler;
  */
 final class RetransmitTimer {
     /**
-     * Interval of JGroups' built-in retransmission timer, which is slowed down but not disabled. It is still needed to
-     * close unused connections, and to resend a lost message if no later message reveals the gap.
+     * The interval of JGroups' own retransmission timer, which keeps running slowly as a fallback. It closes unused
+     * connections and resends messages whose loss would otherwise go unnoticed.
      */
     static final long IDLE_MILLIS = 30_000;
 

@@ -30,8 +30,7 @@ final class SeedDiagnosis {
     /** How long to search before logging an unreachable seed. */
     static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
     /**
-     * A seed may be reachable but not be in a cluster itself. This is how long to keep searching before warning about
-     * such a seed.
+     * How long to search before warning that the member at a seed address answers but has not joined a cluster either.
      */
     private static final long NO_CLUSTER_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -103,8 +102,8 @@ final class SeedDiagnosis {
         if (!seeds.read()) {
             return Optional.of(Kind.JOIN_PENDING.of("the seeds have not been read yet"));
         }
-        // Skip seeds whose names do not resolve. Some name servers list a load balancer only once it is ready. If a
-        // missing name counted as isolation, the first load balancer would never become ready.
+        // Ignore seeds whose names do not resolve. Some name servers list a load balancer only once it is ready, so the
+        // first load balancer would wait forever for its own name to appear.
         for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
             for (IpAddress address : seed.getValue()) {
                 DialResult found = resultOf(address);

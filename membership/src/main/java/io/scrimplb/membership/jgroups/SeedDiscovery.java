@@ -188,8 +188,8 @@ final class SeedDiscovery extends Discovery {
     }
 
     /**
-     * Returns whether this load balancer may create a cluster after finding no members. Returns false while any dialled
-     * address could still respond. Also returns false if members exist but this load balancer cannot join them.
+     * Returns whether this load balancer may stop searching and create a new cluster. It must wait while a seed could
+     * still answer. It also must not create a second cluster if it has found one that it cannot join.
      */
     private boolean mayFound(long started) {
         long waited = System.nanoTime() - started;

@@ -98,9 +98,8 @@ final class SenderRules implements NettyTransport.Gate {
     }
 
     /**
-     * Returns whether a message from a member with a join token passes the discovery rules. Such a member is not
-     * trusted to supply addresses, so it may send discovery requests but not responses. The payload of a request, which
-     * describes the sender, is removed.
+     * Keeps members with join tokens from spreading false addresses through discovery. Returns false for a discovery
+     * response. A discovery request is accepted, but the sender's description of itself is removed from it.
      */
     private static boolean acceptableToDiscovery(Message message) {
         PingHeader discovery = message.getHeader(DISCOVERY_ID);

@@ -26,7 +26,10 @@ final class SilenceTracker<M> {
 
     private static final long NOT_ASKED = -1;
 
-    /** Maximum amount of elapsed time that is counted between two checks. */
+    /**
+     * The most silence that one check can add. A longer gap between checks means that this process was paused, which
+     * must not count against other members.
+     */
     private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Map<M, Silence> silences = new ConcurrentHashMap<>();

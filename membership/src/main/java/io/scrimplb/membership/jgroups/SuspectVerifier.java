@@ -25,7 +25,10 @@ final class SuspectVerifier extends VERIFY_SUSPECT2 {
         plan();
     }
 
-    /** Schedules the verdict after 1.5 times the timeout, which matches the average delay of JGroups' own timer. */
+    /**
+     * Schedules the check that declares unresponsive suspects dead. The delay is 1.5 times the timeout, which matches
+     * the average delay of JGroups' own timer.
+     */
     private synchronized void plan() {
         if (running && !planned && !suspects.isEmpty()) {
             var unused = timer.schedule(this::judge, timeout * 3 / 2, TimeUnit.MILLISECONDS, false);

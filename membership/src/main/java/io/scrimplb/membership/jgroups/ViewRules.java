@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ViewRules {
     /**
-     * Maximum number of members with join tokens, which leaves room for members with the secret. A single merge may
-     * exceed it.
+     * Maximum number of members with join tokens, so that they cannot fill the cluster and lock out members with the
+     * secret. Merging two partitions can overshoot this limit.
      */
     static final int MAX_RESTRICTED = 500;
     /** When a member with a join token sends a view, its view id may be at most this far ahead of the current id. */
@@ -74,7 +74,10 @@ final class ViewRules {
         return own == null || number <= own.getViewId().getId() + MAX_RESTRICTED_STEP;
     }
 
-    /** Returns whether a member with a join token may assign this id to a merged view; see {@link #MAX_MERGE_STEP}. */
+    /**
+     * Returns whether {@code number} is low enough to accept as the id of a merged view from a member with a join
+     * token; see {@link #MAX_MERGE_STEP}.
+     */
     boolean withinOneMerge(long number, @Nullable View own) {
         return own == null || number <= own.getViewId().getId() + MAX_MERGE_STEP;
     }

@@ -39,7 +39,7 @@ final class BlackHoleDetector {
      */
     private static final int TIMEOUTS = 3;
 
-    /** Maximum number of addresses remembered in order to report each only once. */
+    /** Maximum number of addresses to warn about. Each is remembered, so that its warning is not repeated. */
     private static final int MAX_REPORTED = 1_000;
 
     private static final int SAFE_MTU = 1_280;

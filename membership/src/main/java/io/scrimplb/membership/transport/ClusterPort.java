@@ -28,9 +28,10 @@ final class ClusterPort {
     private ClusterPort() {}
 
     /**
-     * Binds the first free port in the range of the spec. No connection is accepted before auto-read is switched on.
+     * Binds the first free port in the configured range. The returned channel accepts no connections until the caller
+     * enables auto-read.
      *
-     * @param accepted gets each new connection, on the event loop
+     * @param accepted called on the event loop with each new connection
      * @throws MembershipException if the address does not belong to this machine, or no port is free
      */
     static Channel bind(MembershipSpec spec, EventLoop loop, Consumer<Channel> accepted) throws MembershipException {

@@ -20,7 +20,7 @@ final class ConnectionFactory {
     private final SendBudget budget = new SendBudget();
 
     /**
-     * Creates the detector.
+     * Creates the factory.
      *
      * @param tunnels null if the cluster has no secret
      */
@@ -37,7 +37,11 @@ final class ConnectionFactory {
         this.tunnels = tunnels;
     }
 
-    /** @param target the address to dial, or null for an incoming connection */
+    /**
+     * Creates a connection that uses no relay.
+     *
+     * @param target the address to dial, or null for an incoming connection
+     */
     MemberConnection direct(@Nullable InetSocketAddress target) {
         return new MemberConnection(connections.refusals(), new ConnectionWriter(budget), target, null);
     }

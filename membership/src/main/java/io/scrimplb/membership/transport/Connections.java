@@ -24,8 +24,8 @@ final class Connections {
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * Limit on the buffered bytes of incomplete frames across all connections. Above it, connections to members outside
-     * the view are closed.
+     * Maximum memory for partly received frames, across all connections. Once it is exceeded, a peer outside the
+     * cluster view is disconnected if it sends a partial frame.
      */
     private static final long MAX_PARTIAL_BYTES = 8L * 1024 * 1024;
 

@@ -17,8 +17,8 @@ final class Connector {
     private static final int CONNECT_MILLIS = 3_000;
 
     /**
-     * A connection attempt that took this long to fail may be retried immediately. The value equals the longest retry
-     * delay, so the attempts are already spaced far enough apart.
+     * If a connection attempt took this long to fail, it may be retried at once, because it has already lasted as long
+     * as the longest backoff.
      */
     private static final long WAITED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -77,9 +77,9 @@ final class Connector {
     }
 
     /**
-     * Handles a failed connection attempt. If the attempt took long and more messages were queued meanwhile, connects
-     * again immediately to send the latest message. This way, even a member that rarely sends anything notices within
-     * two seconds that the network has recovered.
+     * Handles a failed connection attempt. If messages piled up during a slow attempt, retries at once with the newest
+     * of them. Otherwise the retry would wait for the next message, and a quiet member would be slow to notice that the
+     * network has recovered.
      */
     private void unreachable(
             InetSocketAddress address, DialAttempts.Dial dial, MemberConnection failed, Throwable cause) {

@@ -36,7 +36,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     private boolean begun;
 
     /**
-     * The client that wants to enroll. It is set only on an enrollment connection, and only until the enrollment
+     * The peer, if it has connected to request a credential rather than to join the cluster. Reset to null when its
      * request arrives.
      */
     private @Nullable Applicant applicant;

@@ -102,8 +102,9 @@ final class DialAttempts {
     }
 
     /**
-     * Returns whether connecting to an address is failing. This is true if the last attempt failed. It is also true if
-     * the current attempt started before {@code beforeNanos} and still has no TCP connection.
+     * Returns whether the last attempt to connect to {@code address} failed, or the current one is taking too long.
+     *
+     * @param beforeNanos an attempt that started before this time should have its TCP connection by now
      */
     boolean failing(InetSocketAddress address, long beforeNanos) {
         Dial dial = dials.get(address);

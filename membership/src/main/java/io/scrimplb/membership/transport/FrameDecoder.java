@@ -10,7 +10,11 @@ import java.util.List;
  * messages go to {@link Connections}, and relay frames continue along the pipeline. Runs on the event loop.
  */
 final class FrameDecoder extends ByteToMessageDecoder {
-    /** @param inTransit whether this member is the relay, as opposed to the destination */
+    /**
+     * A received frame that belongs to a relayed connection.
+     *
+     * @param inTransit whether this member is the relay, as opposed to the destination
+     */
     record RelayTraffic(boolean inTransit, RelayFrame frame) {}
 
     private final MemberConnection connection;

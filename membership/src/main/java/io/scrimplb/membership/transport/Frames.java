@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 
 /** The frame format: a four-byte big-endian length, followed by that many bytes, of which the first is the kind of the frame. */
 final class Frames {
-    /** Length and kind. */
+    /** Size of the frame header: four bytes for the length and one for the kind. */
     static final int HEADER_BYTES = 5;
 
     /** Maximum size of a message. A merged view of 1,000 members takes 180,000 bytes. */

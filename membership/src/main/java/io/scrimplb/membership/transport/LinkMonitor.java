@@ -44,41 +44,47 @@ final class LinkMonitor {
     static final long CHECK_MILLIS = 500;
 
     /**
-     * Interval between checks at the start of a search for a relay. The short delay also lets a direct response from
-     * the member arrive before a relay is used.
+     * The shorter check interval that applies when a member has just become unreachable and a relay is being sought. It
+     * still leaves time for a late direct response to make the relay unnecessary.
      */
     private static final long SOON_MILLIS = 50;
 
     /**
-     * The most time that one check adds to a connection's wait for a response. Without this cap, a pause of this
-     * process would make all peers look unresponsive.
+     * Caps the elapsed time that is counted between two checks. Otherwise, after a pause of this process, all
+     * outstanding pings would seem to have timed out.
      */
     private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(600);
 
     /** How long to wait for a direct TCP connection before probing relays. */
     private static final long CONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
-    /** Interval between probe rounds at the start of a search. */
+    /**
+     * How often other members are asked whether they can relay, during the first seconds after a member becomes
+     * unreachable.
+     */
     private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
     /**
-     * Interval between later probe rounds. It is also how long a relayed handshake may take before another relay is
-     * tried.
+     * How often other members are asked whether they can relay, once the first seconds have brought no success. Also
+     * the time allowed for connecting through one relay before the next is tried.
      */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Duration of the initial phase of a relay search, during which relays are probed more often. This is also the idle
-     * timeout: a search ends if nothing is sent to the unreachable member for this long.
+     * How long the search for a relay runs at full speed before it slows down. The search is also abandoned if nothing
+     * is sent to the unreachable member for this long.
      */
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** Number of relays probed per round. Different relays are chosen every {@code ROUNDS} rounds. */
+    /**
+     * How many members are asked at once whether they can relay. After {@code ROUNDS} attempts, different members are
+     * asked.
+     */
     private static final int RELAYS_ASKED = 3;
 
     private static final int ROUNDS = 4;
 
-    /** A link counts as broken when its relayed connection is this old. */
+    /** The direct link to a member counts as broken once a relay has been in use for this long. */
     private static final long BROKEN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
@@ -164,8 +170,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Returns the idle time after which a connection is pinged. If the peer is in the cluster view, it first gets a
-     * heartbeat request, and the ping follows one check interval later.
+     * Returns how long {@code connection} may be idle before it is pinged. For a member of the view, the ping is
+     * delayed by one check interval, so that the regular heartbeat gets its chance first.
      */
     private long pingAfterNanos(MemberConnection connection) {
         return !connections.isViewed(connection.peer())
@@ -280,7 +286,10 @@ final class LinkMonitor {
                 : connection.liveness().silentSincePing();
     }
 
-    /** Starts or extends the search for a relay to a member. Returns null if both ends are backends. */
+    /**
+     * Starts looking for a third member that can relay messages to {@code member}, or keeps the current search alive.
+     * Returns null between two backends, which do not use relays.
+     */
     private @Nullable Search search(UUID member, long now) {
         if (own != Role.LOAD_BALANCER && !MemberAddress.isLoadBalancer(member)) {
             return null;
@@ -349,7 +358,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Selects a few relays. The selection stays the same for several rounds, because a relay may need time to connect.
+     * Picks a few members of {@code all} to try as relays. The same ones are picked several times in a row, because
+     * they may first have to connect to the unreachable member.
      */
     private static List<RemoteMember> some(List<RemoteMember> all, Search search) {
         Collections.rotate(all, search.firstRelay + search.rounds / ROUNDS * RELAYS_ASKED);

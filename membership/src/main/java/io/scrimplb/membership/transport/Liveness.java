@@ -56,7 +56,10 @@ final class Liveness {
         answeredNanos = now;
     }
 
-    /** Adds elapsed time during which this process was running and could have received a response. */
+    /**
+     * Adds {@code nanos} to the time spent waiting for a ping response. The caller leaves out any time during which
+     * this process was paused.
+     */
     void passed(long nanos) {
         if (waiting) {
             waitedNanos += nanos;

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks machines that authenticated with a credential but were refused. Unauthenticated clients are never recorded.
- * Thread-safe.
+ * Lists the machines that were recently refused because their credential has expired or been revoked. Unauthenticated
+ * clients are never recorded. Thread-safe.
  */
 final class LockedOutMachines {
     /** A machine is forgotten if it makes no attempt for this long. */

@@ -24,8 +24,8 @@ final class MemberConnection {
     private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * How long a connection is checked for dropped packets after it has sent a large message. This exceeds the time
-     * after which a silent member is removed from the cluster.
+     * How long after sending a large message the connection is watched for signs that the network drops large packets.
+     * This is longer than it takes to remove a silent member from the cluster.
      */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -59,8 +59,10 @@ final class MemberConnection {
     private boolean orderly;
 
     /**
-     * @param target address that this member dials; null for an incoming or a relayed connection
-     * @param circuit null for a direct connection
+     * Creates a connection that is not open yet.
+     *
+     * @param target the address that this member dials; null for an incoming or a relayed connection
+     * @param circuit the channel through the relay, or null for a direct connection
      */
     MemberConnection(
             RefusalLog refusals,
@@ -202,7 +204,10 @@ final class MemberConnection {
         channel = attached;
     }
 
-    /** Opens the connection after both sides have introduced themselves. Closes it instead if a relay has announced a different member. */
+    /**
+     * Marks the connection as open once the handshake has identified the peer as {@code member}. If the connection is
+     * relayed and the relay had named someone else, it is closed instead.
+     */
     void opened(RemoteMember member) {
         if (circuit != null && !circuit.circuit().member().equals(member.id())) {
             bad("the peer is not the member that the relay announced");
@@ -233,7 +238,10 @@ final class MemberConnection {
         ended();
     }
 
-    /** Releases the channel without closing it. Returns false if the connection is no longer in the handshake. */
+    /**
+     * Gives up ownership of the channel without closing it, so that it can become a tunnel. Returns false if the
+     * connection is no longer in the handshake.
+     */
     boolean detach() {
         if (state != State.OPENING) {
             return false;
@@ -323,9 +331,9 @@ final class MemberConnection {
     }
 
     /**
-     * Closes the connection now.
+     * Closes the connection immediately.
      *
-     * @param why result for the dialled address; ignored if the connection was open
+     * @param why the outcome to record for the connection attempt; ignored if the connection had already opened
      */
     void fail(DialResult why) {
         if (state != State.CLOSED) {
@@ -365,7 +373,10 @@ final class MemberConnection {
         return out != null && out.localAddress() instanceof InetSocketAddress address ? address.getAddress() : null;
     }
 
-    /** Returns this connection as a candidate for black hole detection if it recently sent a large message. */
+    /**
+     * Returns the data needed to check whether the network drops this connection's large packets. Returns empty if no
+     * large message was sent recently.
+     */
     Optional<BlackHoleDetector.Suspect> blackHoleSuspect(long now) {
         long big = writer.bigMessageNanos();
         boolean suspect = big != 0 && now - big < RECENT_NANOS;

@@ -119,8 +119,8 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Returns whether dialling the address reached this member or a member of the view, which may advertise a different
-     * address.
+     * Returns whether {@code at} is known to belong to a member of the current view, including this one. The answer
+     * comes from earlier connection attempts, so it also covers addresses that no member advertises.
      */
     public boolean leadsIntoView(InetSocketAddress at) {
         UUID member = connections.dials().memberAt(at);
@@ -129,8 +129,9 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Returns the listen address to monitor, because other members could no longer connect if this host lost it. The
-     * result is empty for a wildcard address, and for a backend, which opens its connections itself.
+     * Returns the local addresses whose loss would keep other members from connecting, and so deserves a warning. There
+     * are none if the port is bound to all addresses. A backend has none either, because it opens its connections
+     * itself.
      */
     private static Set<InetAddress> listenAddresses(MembershipSpec spec) {
         return spec.role() == Role.BACKEND || spec.bindAddress().isAnyLocalAddress()
@@ -139,11 +140,11 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Binds the first free port in the range of the spec and accepts members. Their messages are dropped until a
-     * transport is attached.
+     * Binds the first free port in the configured range and starts accepting connections from other members. Their
+     * messages are dropped until a transport is attached.
      *
      * @param credentials null for a cluster without a secret
-     * @param versions what this program supports
+     * @param versions the protocol versions that this program supports
      * @throws MembershipException if the address does not belong to this machine, or no port is free
      */
     public static MemberNetwork open(MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions)

@@ -84,8 +84,8 @@ final class MessageCodec {
     }
 
     /**
-     * Returns false if a liveness response refers to a member other than its sender. Otherwise one member could keep a
-     * dead member in the view by responding for it.
+     * Returns false if {@code message} says "I am alive" in the name of anyone but its sender, {@code from}. Such a
+     * forgery could keep a dead member in the cluster.
      */
     private static boolean speaksForItself(Message message, Address from) throws IOException, ClassNotFoundException {
         Header verify = message.getHeader(VERIFY_ID);

@@ -250,8 +250,8 @@ public final class NettyTransport extends TP {
                 urgent = false;
             }
             if (!msg_processing_policy.process(message, urgent) && urgent) {
-                // Release the message's budget, because JGroups has dropped it. It drops urgent messages when no thread
-                // is free, and queues only ordinary ones.
+                // JGroups had no free thread and dropped the urgent message, so release what was reserved for it. An
+                // ordinary message would have been queued instead.
                 budget.leaveUrgent(from.id());
                 budget.leave(from.id(), bytes);
             }

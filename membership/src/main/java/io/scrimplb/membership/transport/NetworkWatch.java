@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class NetworkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkWatch.class);
 
-    /** Number of sweeps between checks while there is no sign of a fault. */
+    /** While nothing looks wrong, the network is checked only once in this many calls to {@code sweep}. */
     private static final int CALM_SWEEPS = 4;
 
     private final EventLoop loop;
@@ -68,8 +68,8 @@ final class NetworkWatch implements AutoCloseable {
         private final Predicate<InetAddress> onThisHost;
 
         /**
-         * The addresses that were on this host's interfaces at the last check. An address counts as lost only if it was
-         * in this set. Some working addresses never appear on an interface, such as those of a Linux AnyIP route.
+         * The addresses that were on this host's interfaces at the last check. Only these can be reported as lost. This
+         * avoids false alarms for addresses that work without being on an interface, as with Linux AnyIP.
          */
         private Set<InetAddress> had = Set.of();
 
@@ -99,8 +99,9 @@ final class NetworkWatch implements AutoCloseable {
     }
 
     /**
-     * Starts a check if one is due. An unanswered ping makes a check due at once, so that this member can reconnect
-     * before the others suspect it. Must be called on the event loop.
+     * Starts a background check for network faults if one is due. After an unanswered ping the check runs at once: if
+     * this host has lost its address, it should reconnect before other members take it for dead. Must be called on the
+     * event loop.
      */
     void sweep() {
         long now = System.nanoTime();

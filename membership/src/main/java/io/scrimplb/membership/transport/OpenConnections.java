@@ -143,9 +143,10 @@ final class OpenConnections {
     }
 
     /**
-     * Returns whether this side should close a connection as a duplicate. If both members opened a connection, the
-     * member with the lower id keeps its own. If this member opened two, to different addresses, it keeps the newer
-     * one. The choice between a direct and a relayed connection is left to {@link LinkMonitor}.
+     * Returns whether {@code connection} duplicates another to the same member and should be closed by this side.
+     *
+     * <p>If each member opened one, the connection opened by the lower id survives. If this member opened both, the
+     * newer survives. The choice between a direct and a relayed connection is left to {@link LinkMonitor}.
      */
     private boolean isSpare(MemberConnection connection, long now) {
         if (!connection.dialled() || now - connection.openedNanos() < DOUBLE_NANOS) {

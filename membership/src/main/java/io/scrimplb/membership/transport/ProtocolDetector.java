@@ -22,7 +22,10 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     private static final int TLS_HANDSHAKE = 22;
 
-    /** First byte of a plain frame: the highest byte of its length, which is below 16 MiB. */
+    /**
+     * The first byte of every unencrypted frame. A frame starts with its four-byte length, which is below 16 MiB, so
+     * this byte is zero.
+     */
     private static final int PLAIN = 0;
 
     private final MemberConnection connection;

@@ -9,7 +9,7 @@ import io.netty.channel.AdaptiveRecvByteBufAllocator;
  * replacement allocator once a channel has started reading.
  */
 final class ReadSizes extends AdaptiveRecvByteBufAllocator {
-    /** The minimum read size. The next two constants are the initial and maximum sizes. */
+    /** The smallest buffer that is allocated for a read. */
     private static final int MIN_BYTES = 256;
 
     private static final int FIRST_BYTES = 2_048;

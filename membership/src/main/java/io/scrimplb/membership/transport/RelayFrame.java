@@ -33,11 +33,11 @@ record RelayFrame(
     private static final byte[] NOTHING = {};
 
     enum Type {
-        /** Asks whether the relay reaches the member. */
+        /** Tests whether a member can be reached through the relay. */
         PROBE,
         /** The member's answer to a probe. */
         REACHED,
-        /** Opens a circuit. */
+        /** Opens a relayed connection. */
         OPEN,
         DATA,
         CLOSE

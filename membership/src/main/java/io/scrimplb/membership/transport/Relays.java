@@ -52,20 +52,23 @@ final class Relays {
      */
     static final int MAX_THROUGH_TOKEN = 8;
 
-    /** Maximum total number of circuits, counted separately for relays with and without join tokens. */
+    /**
+     * Maximum total number of relayed connections. Relays that joined with a token have a separate quota of this size,
+     * so that they cannot crowd out trusted relays.
+     */
     private static final int MAX_CIRCUITS = 1_024;
 
     /**
-     * The placeholder source address of all incoming relayed connections. When too many handshakes are pending, those
-     * from the busiest source are closed first. With one shared source, a flood of relayed connections cannot push out
-     * direct ones.
+     * A dummy source address shared by all incoming relayed connections. When too many handshakes are pending, those
+     * from the busiest address are closed first. A flood of relayed connections therefore evicts only other relayed
+     * connections.
      */
     private static final InetAddress ALL_RELAYS = new InetSocketAddress(0).getAddress();
 
     /**
-     * A relay through which a member has answered a probe.
+     * A tested path to {@code member} through {@code relay}.
      *
-     * @param seenAt the member's IP address, or null if unknown
+     * @param seenAt the member's IP address as the relay sees it, or null if unknown
      */
     record Route(RemoteMember relay, UUID member, @Nullable InetAddress seenAt) {}
 
@@ -90,7 +93,7 @@ final class Relays {
         whenReached = listener;
     }
 
-    /** Probes a member through a relay. Only the member itself responds. */
+    /** Tests whether {@code member} can be reached through {@code relay}. If it cannot, there is no answer. */
     void probe(UUID relay, UUID member) {
         send(relay, Frames.TO_RELAY, RelayFrame.of(Type.PROBE, member, 0));
     }
@@ -109,12 +112,10 @@ final class Relays {
     }
 
     /**
-     * Forwards a frame between two other members.
+     * Acts as the relay: forwards a frame from one member to another.
      *
-     * <p>A probe cannot be forwarded if this relay has no connection to its destination. The caller may then be asked
-     * to open one, so that the next probe gets through.
-     *
-     * @return the address to which the caller should connect, or empty if there is nothing to do
+     * @return the destination's address, if a load balancer's probe could not be forwarded for lack of a connection.
+     *     The caller should connect there, so that the next probe gets through. Empty in all other cases
      */
     Optional<InetSocketAddress> forward(MemberConnection from, RelayFrame frame) {
         RemoteMember sender = from.peer();
@@ -148,8 +149,8 @@ final class Relays {
     void received(MemberConnection from, RelayFrame frame) {
         RemoteMember relay = from.peer();
         Circuit circuit = new Circuit(relay.id(), frame.member(), frame.circuit());
-        // The relay reports the peer's source address. That address determines which endpoints a tenant may announce,
-        // so ignore it if the relay itself only has a join token.
+        // Believe the relay's report of the peer's address only if the relay has the cluster secret. A tenant may
+        // announce endpoints at its own address, so a forged address would widen its permissions.
         Route route = new Route(relay, frame.member(), relay.restricted() ? null : frame.seenAt());
         End end = ends.get(circuit);
         boolean ofOpenCircuit = end != null && (frame.type() == Type.DATA || frame.type() == Type.CLOSE);

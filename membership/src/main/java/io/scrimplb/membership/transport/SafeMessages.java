@@ -31,8 +31,8 @@ public final class SafeMessages extends MessageFactory {
     private static final String NOTHING = "!*";
 
     /**
-     * Our own tables of wire type numbers. JGroups' default tables would let a frame instantiate any of 60 types, and
-     * would load 120 classes at startup.
+     * The resource that maps the type numbers in messages to classes. It replaces JGroups' defaults, which would let a
+     * peer instantiate any of 60 types and would load 120 classes at startup.
      */
     static final String MAGIC_NUMBERS = "io/scrimplb/membership/transport/magic-numbers.xml";
 

@@ -51,8 +51,8 @@ final class TlsHandshakes implements AutoCloseable {
     /**
      * Creates an instance.
      *
-     * @param credentials null for a cluster without a secret, in which case only methods that need no credentials may
-     *     be called, such as {@link #secured}, {@link #certificateFor} and {@link #close}
+     * @param credentials null if the cluster has no secret. The methods that set up or inspect TLS then throw, so check
+     *     {@link #secured} first
      */
     TlsHandshakes(@Nullable Credentials credentials) {
         this.credentials = credentials;

@@ -28,24 +28,27 @@ import org.jspecify.annotations.Nullable;
  * leave the cluster. All methods except those of {@link TrustPort} run on the event loop.
  */
 final class TrustMonitor implements TrustPort {
-    /** How long a connected member has to obtain the new secret, or a certificate signed with it, after a rotation. */
+    /** How long a connected member may keep using the old cluster secret after a rotation before it is disconnected. */
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final class Peer {
         VerifiedMember proof;
 
-        /** The generation number of the local credentials that this peer was last shown. */
+        /**
+         * Identifies which version of our own certificates the peer has seen. If they have changed since, the new ones
+         * must be sent to it.
+         */
         int generation;
 
-        /** The latest certificate chain from the peer, while it awaits acceptance. */
+        /** A renewed certificate chain that the peer has sent and that has not been accepted yet, or null. */
         @Nullable
         List<byte[]> shown;
 
         boolean checked;
 
         /**
-         * The time at which this member noticed that the peer's credential uses a retired secret. It is 0 if the
-         * credential is current.
+         * When the peer was first found to be using an outdated cluster secret, which starts its grace period. Zero if
+         * it is up to date.
          */
         long retiredNanos;
 
@@ -101,9 +104,9 @@ final class TrustMonitor implements TrustPort {
     }
 
     /**
-     * Starts monitoring an open connection.
+     * Starts watching a connection, so that it is closed if the peer's credential becomes invalid.
      *
-     * @param generation the generation of this member's credentials when the connection was made
+     * @param generation the version of this member's own credentials that the handshake used
      */
     void opened(MemberConnection connection, VerifiedMember proof, int generation) {
         peers.put(connection, new Peer(proof, generation));
@@ -111,8 +114,8 @@ final class TrustMonitor implements TrustPort {
     }
 
     /**
-     * Starts monitoring a tunnel. It stays open while its member's credential is valid, even without a cluster
-     * connection to that member. May be called on any thread.
+     * Starts watching a tunnel, so that it is closed if the peer's credential becomes invalid. Losing the cluster
+     * connection to the peer does not close the tunnel. May be called on any thread.
      */
     void tunnelOpened(Channel tunnel, VerifiedMember proof) {
         tunnels.put(tunnel, new Peer(proof, 0));

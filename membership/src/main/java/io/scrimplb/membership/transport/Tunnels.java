@@ -93,8 +93,8 @@ final class Tunnels implements TunnelPort {
             }
             channel.config().<ReadSizes>getRecvByteBufAllocator().forBulk();
             String member = MemberAddress.id(proof.memberId(), Role.BACKEND).toString();
-            // Pass the channel on in a new task after deregistering it. Netty queues its own task to notify the
-            // handlers, and that must run before the new owner takes over.
+            // Deregister the channel, then hand it over in yet another task. This lets Netty's own queued task, which
+            // tells the handlers about the deregistration, run before the new owner takes over.
             channel.deregister()
                     .addListener(done -> channel.eventLoop().execute(() -> {
                         to.accept(member, channel);

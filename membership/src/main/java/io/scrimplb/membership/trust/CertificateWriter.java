@@ -24,7 +24,7 @@ final class CertificateWriter {
     private static final String UNSIGNED = "1.3.6.1.5.5.7.6.36";
 
     private static final String COMMON_NAME = "2.5.4.3";
-    /** Encoding of version 3. */
+    /** X.509 numbers its versions from zero, so version 3 is encoded as 2. */
     private static final BigInteger VERSION_3 = BigInteger.TWO;
     /**
      * Size of the random serial number, which must be positive and at most 20 bytes (RFC 5280, 4.1.2.2). It only makes
@@ -43,14 +43,20 @@ final class CertificateWriter {
 
     private CertificateWriter() {}
 
-    /** Creates a signed certificate that binds the grant in the extension to the key. */
+    /**
+     * Creates a certificate for {@code key}, signed by {@code issuer}. The {@code extension}, if present, lists the key
+     * holder's permissions.
+     */
     static X509Certificate signed(
             CertificateSigner issuer, X500Principal subject, PublicKey key, Optional<GrantExtension> extension) {
         byte[] toBeSigned = toBeSigned(issuer.name(), subject, key, ECDSA_SHA256, extension);
         return parsed(assembled(toBeSigned, ECDSA_SHA256, P256.sign(issuer.key(), toBeSigned)));
     }
 
-    /** Creates an unsigned certificate, as a trust anchor (RFC 9925, 3). It proves nothing. */
+    /**
+     * Wraps a CA's public key in an unsigned certificate (RFC 9925, 3), for APIs that need a certificate as their trust
+     * anchor. The certificate itself proves nothing.
+     */
     static X509Certificate unsigned(X500Principal name, PublicKey key) {
         byte[] toBeSigned = toBeSigned(name, name, key, UNSIGNED, Optional.empty());
         return parsed(assembled(toBeSigned, UNSIGNED, new byte[0]));

@@ -102,8 +102,8 @@ public final class ClusterSecret {
         if (body.isPresent() && lower.length() == PREFIX.length() + BODY_CHARS && lower.startsWith(PREFIX)) {
             return new ClusterSecret(PREFIX + body.get(), true);
         }
-        // Reject a generated secret with a mistyped prefix, instead of accepting it as a human-chosen secret. A valid
-        // checksum identifies a generated secret, because other text has only a one in a million chance of passing.
+        // Reject what looks like a mistyped generated secret, rather than accepting it as one that a person chose.
+        // Either the prefix or the checksum gives it away; other text passes the checksum only once in a million times.
         if (body.isPresent() || resemblesPrefix(lower)) {
             throw refused("it contains a typing error; copy the exact output of 'scrimp secret', which is " + PREFIX
                     + " and " + BODY_CHARS + " characters");
@@ -149,8 +149,8 @@ public final class ClusterSecret {
     }
 
     /**
-     * Returns the {@link CredentialRef#authority} of all credentials signed with this secret. The first call takes up
-     * to half a second.
+     * Returns the fingerprint of the CA derived from this secret, as it appears in {@link CredentialRef#authority}. The
+     * first call takes up to half a second.
      */
     public String fingerprint() {
         String known = fingerprint;

@@ -42,9 +42,9 @@ public final class Credentials {
     /**
      * The current certificates and signing keys.
      *
-     * @param own this process's identities in order of preference; never empty
-     * @param retired the identities that are based on retired secrets. They are presented to returning machines that do
-     *     not know a current secret
+     * @param own this process's certificate chains in order of preference; never empty
+     * @param retired its chains for former cluster secrets. They let a machine that missed a rotation recognize this
+     *     member and ask it for a new credential
      * @param signers the signers by CA fingerprint; empty for a member with a join token
      */
     private record State(List<Identity> own, List<Identity> retired, Map<String, CertificateSigner> signers) {
@@ -127,7 +127,7 @@ public final class Credentials {
         generation++;
     }
 
-    /** Returns a counter that is incremented by each call to {@link #use}. */
+    /** Returns a version number that increases whenever {@link #use} switches to a new secret or token. */
     public int generation() {
         return generation;
     }
@@ -239,8 +239,8 @@ public final class Credentials {
     }
 
     /**
-     * Returns this process's preferred certificate chain in DER, to be sent to peers that connected before the last
-     * {@link #use}.
+     * Returns this process's preferred certificate chain in DER. After {@link #use} has replaced the certificates, it
+     * is sent to the peers that are already connected.
      */
     public List<byte[]> chain() {
         return state.own().get(0).chain().stream().map(CertificateWriter::der).toList();

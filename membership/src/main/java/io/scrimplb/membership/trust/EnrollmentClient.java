@@ -24,7 +24,7 @@ public final class EnrollmentClient {
     private static final int READ_MILLIS = 8_000;
     private static final int MAX_ANSWER_BYTES = 1 << 20;
 
-    /** The kind of a control frame. */
+    /** The header byte that marks a frame as a control frame. */
     private static final int CONTROL = 1;
 
     private final IdentityChooser keys;

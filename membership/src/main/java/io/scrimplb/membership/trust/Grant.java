@@ -19,7 +19,10 @@ public record Grant(Optional<Role> role, Claims claims, Optional<Instant> joinsU
     /** The expiry value that marks an enrolled machine's certificate as never expiring. */
     static final Instant FOREVER = Instant.ofEpochSecond(GrantExtension.MAX_SECOND);
 
-    /** Returns whether this grant belongs to an enrolled machine rather than a user-created token. */
+    /**
+     * Returns whether these permissions come from the permanent credential that a machine gets when it enrolls, rather
+     * than from an expiring join token.
+     */
     public boolean isOfMachine() {
         return joinsUntil.equals(Optional.of(FOREVER));
     }

@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
 record GrantExtension(Kind kind, Grant grant, String credential) {
     /** The extension's OID, formed from a random UUID under the arc 2.25 (ITU-T X.667, 7). */
     static final String OID = "2.25.212827141082902902559184659398667506704";
-    /** Maximum length of each of a certificate's lists of domains, port ranges and address ranges. */
+    /**
+     * A certificate may list at most this many domains. The same limit applies to port ranges and to address ranges.
+     */
     static final int MAX_CLAIMS = 64;
     /** Maximum DER size of a certificate. If domains are long, this limits how many fit in a token. */
     static final int MAX_CERTIFICATE_BYTES = 8 * 1024;
@@ -86,8 +88,8 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     }
 
     /**
-     * Returns a phrase explaining why a token's lists of allowed domains, ports and addresses cannot be put in a
-     * certificate, or empty if they can.
+     * Checks whether {@code claims} can be stored in a certificate. Returns empty if so, or else a phrase such as "has
+     * more than 64 domains".
      */
     static Optional<String> broken(Claims claims) {
         if (claims.domains().size() > MAX_CLAIMS) {

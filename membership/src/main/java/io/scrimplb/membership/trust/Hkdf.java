@@ -16,12 +16,12 @@ final class Hkdf {
     private Hkdf() {}
 
     /**
-     * Extracts and expands (RFC 5869, 2.2 and 2.3).
+     * Derives key bytes from secret input, by HKDF's extract and expand steps (RFC 5869, 2.2 and 2.3).
      *
-     * @param salt not secret, not empty
-     * @param input keying material
-     * @param info purpose of the result; different purposes give independent results
-     * @param bytes 1 to 8160
+     * @param salt a non-empty value that need not be secret
+     * @param input the secret keying material
+     * @param info the purpose of the result; different purposes give independent results
+     * @param bytes the length of the result, 1 to 8160
      */
     static byte[] derive(byte[] salt, byte[] input, byte[] info, int bytes) {
         if (bytes < 1 || bytes > MAX_BYTES) {

@@ -69,8 +69,8 @@ public final class MachineKey {
     }
 
     /**
-     * Signs the ID of an invitation or token. The signature proves that the holder of that invitation or token also
-     * owns this key.
+     * Signs the {@code id} of the invitation or token with which this machine enrolls. The signature proves to the load
+     * balancer that the machine really owns the key that it wants to register.
      */
     public String proofFor(String id) {
         return CheckedBase64.encode(P256.sign(pair.getPrivate(), statement(id)));

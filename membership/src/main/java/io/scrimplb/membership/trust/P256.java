@@ -29,9 +29,9 @@ import javax.crypto.KeyAgreement;
  * Stateless.
  */
 public final class P256 {
-    /** Bytes of a scalar and of a coordinate. */
+    /** Length in bytes of a private key (a scalar), and also of one coordinate of a point. */
     static final int SCALAR_BYTES = 32;
-    /** Bytes of both coordinates of a point. */
+    /** Length in bytes of a public key, which is a point with two coordinates. */
     static final int POINT_BYTES = 2 * SCALAR_BYTES;
 
     /**
@@ -85,8 +85,10 @@ public final class P256 {
     }
 
     /**
-     * Computes the public key. ECDH between the private key and the curve's generator gives the x coordinate, computed
-     * by the JDK in constant time. Two points have this x; the right one is the one that verifies a signature.
+     * Computes the public key from a private key, for which the JDK has no direct API.
+     *
+     * <p>An ECDH agreement with the curve's generator point yields the public key's x coordinate, in constant time.
+     * That leaves two candidates for y, and a test signature shows which is right.
      */
     private static PublicKey publicKeyOf(PrivateKey privateKey) throws GeneralSecurityException {
         KeyAgreement agreement = KeyAgreement.getInstance("ECDH");
@@ -135,9 +137,9 @@ public final class P256 {
     }
 
     /**
-     * Creates a private key from its {@link #SCALAR_BYTES}.
+     * Decodes a private key from a big-endian number of {@link #SCALAR_BYTES} bytes.
      *
-     * @throws InvalidKeySpecException if the scalar is not between 1 and the order of the curve − 1
+     * @throws InvalidKeySpecException if the number is zero or not below the order of the curve
      */
     static PrivateKey privateKey(byte[] scalar) throws InvalidKeySpecException {
         return privateKey(new BigInteger(1, scalar));
@@ -156,7 +158,7 @@ public final class P256 {
     }
 
     /**
-     * Creates a public key from its {@link #POINT_BYTES}, x before y.
+     * Decodes a public key from {@link #POINT_BYTES} bytes: the x coordinate followed by the y coordinate.
      *
      * @throws InvalidKeySpecException if the point is not on the curve
      */
@@ -179,7 +181,7 @@ public final class P256 {
         return keyFactory().generatePublic(new ECPublicKeySpec(point, PARAMETERS));
     }
 
-    /** The inverse of {@link #publicKey(byte[])}, for a key that passes {@link #isKey}. */
+    /** Encodes a public key as its x and y coordinates. The key must pass {@link #isKey}. */
     static byte[] point(PublicKey key) {
         byte[] info = key.getEncoded();
         return Arrays.copyOfRange(info, INFO_PREFIX.length, info.length);

@@ -9,7 +9,11 @@ public final class SecretException extends Exception {
 
     private final String reason;
 
-    /** @param key the setting that usually holds the value, such as {@code join-token} */
+    /**
+     * Creates an exception with the message {@code key: reason}.
+     *
+     * @param key the setting that usually holds the value, such as {@code join-token}
+     */
     SecretException(String key, String reason) {
         super(key + ": " + reason);
         this.reason = reason;

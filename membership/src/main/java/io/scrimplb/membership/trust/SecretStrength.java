@@ -53,7 +53,7 @@ final class SecretStrength {
         return points.length;
     }
 
-    /** Counts the characters that are neither equal nor alphabetically adjacent to the preceding character. */
+    /** Counts the places where the text breaks a run like {@code aaa}, {@code abc} or {@code 321}. */
     private static int changes(int[] points) {
         int changes = 0;
         for (int i = 1; i < points.length; i++) {

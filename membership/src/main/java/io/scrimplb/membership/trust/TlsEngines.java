@@ -23,8 +23,8 @@ final class TlsEngines {
         "TLS_AES_128_GCM_SHA256", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_256_GCM_SHA384"
     };
     /**
-     * A session timeout just above the seven-day maximum ticket lifetime (RFC 8446, 4.6.1). It stops the JDK from
-     * sending tickets, which saves work on both sides. Security does not depend on this.
+     * A session timeout that turns off TLS session tickets. The JDK sends none if the timeout exceeds their maximum
+     * lifetime of seven days (RFC 8446, 4.6.1). This only saves work; security does not depend on it.
      */
     private static final int NO_TICKETS_SECONDS = 7 * 24 * 3600 + 1;
 

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  * change must keep their state directories readable.
  */
 final class ApplicationJson {
-    /** Converts applications and the messages that contain them, but does not apply the {@link ApplicationRules}. */
+    /**
+     * The JSON mapping for applications and the messages that contain them. It checks only the structure, so a parsed
+     * application must still be validated with {@link ApplicationRules}.
+     */
     static final JsonBinding BINDING = ClaimsJson.addTo(JsonBinding.STANDARD)
             .with(ApplicationProtocol.class, String.class, ApplicationProtocol::label, ApplicationJson::protocol)
             .with(ApplicationOptions.class, Options.class, Options::of, Options::toOptions)
@@ -48,7 +51,7 @@ final class ApplicationJson {
     private ApplicationJson() {}
 
     /**
-     * Reads and checks an application. Default values are added to the given tree.
+     * Parses and validates an application. Modifies {@code json} by filling in default values.
      *
      * @throws InvalidApplication with a message for the operator of the member that sent it
      */
@@ -84,7 +87,10 @@ final class ApplicationJson {
         };
     }
 
-    /** Identifies an invalid application in a message. */
+    /**
+     * Returns how an error message refers to an invalid application: by name ("application blog") if possible, or else
+     * by position ("application number 3").
+     */
     static String label(JsonNode json, int index) {
         JsonNode name = json.get("name");
         return name != null && name.isTextual() && ApplicationRules.isName(name.textValue())
@@ -110,7 +116,10 @@ final class ApplicationJson {
         throw new InvalidApplication("proxy-protocol '" + ApplicationRules.printable(label) + "' is not known");
     }
 
-    /** Returns {@code DOUBTED} for an unknown label, which a later version of the program may send. */
+    /**
+     * Parses the health that a child load balancer reports for its endpoints. A newer release may send an unknown
+     * label, which is read as {@code DOUBTED}.
+     */
     private static Branch.State branchState(String label) {
         for (Branch.State state : Branch.State.values()) {
             if (state.label().equals(label)) {
@@ -134,7 +143,10 @@ final class ApplicationJson {
         return String.join("", pieces);
     }
 
-    /** The {@link ApplicationOptions}, with their long texts {@linkplain WireLimits#split split}. */
+    /**
+     * The JSON form of {@link ApplicationOptions}. Long texts are {@linkplain WireLimits#split split} into lists of
+     * strings, because the parser limits the length of each string.
+     */
     private record Options(
             @Nullable Tls backendTls,
             @Nullable String proxyProtocol,

@@ -34,12 +34,15 @@ public final class ClaimsJson {
         return binding.with(Claims.class, JsonNode.class, ClaimsJson::toTree, ClaimsJson::fromTree);
     }
 
-    /** Adds the fields of the claims to an object. */
+    /** Adds the allowed domains, ports and addresses of {@code claims} to {@code json}. */
     public static void write(Claims claims, ObjectNode json) {
         json.setAll(toTree(claims));
     }
 
-    /** Reads claims. Returns {@link Claims#UNLIMITED} if the field is missing, and nothing if it is malformed. */
+    /**
+     * Parses a token's restrictions. Returns {@link Claims#UNLIMITED} if {@code json} is null, or empty if it is
+     * malformed.
+     */
     public static Optional<Claims> read(@Nullable JsonNode json) {
         try {
             return Optional.of(json == null || json.isNull() ? Claims.UNLIMITED : fromTree(json));
@@ -52,7 +55,7 @@ public final class ClaimsJson {
         return JsonBinding.STANDARD.toTree(texts(claims));
     }
 
-    /** Returns the claims in the form in which they are written. */
+    /** Returns the allowed domains, ports and addresses as the strings that appear in JSON. */
     public static Texts texts(Claims claims) {
         return new Texts(claims.domains(), texts(claims.ports()), texts(claims.addresses()));
     }

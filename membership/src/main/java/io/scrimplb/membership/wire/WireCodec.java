@@ -24,7 +24,7 @@ import java.util.Set;
 
 /** Encodes and decodes messages. Decoding never throws. Stateless and thread-safe. */
 public final class WireCodec {
-    /** The supported version. */
+    /** The version of the message format. Messages with any other version are ignored. */
     public static final int VERSION = 1;
 
     private static final JsonBinding BINDING = ApplicationJson.BINDING;
@@ -251,7 +251,10 @@ public final class WireCodec {
                 field + " is not a list of applications and endpoints");
     }
 
-    /** A {@link WireMessage.PeerMessage} whose content is {@linkplain WireLimits#split split}. */
+    /**
+     * The JSON form of a {@link WireMessage.PeerMessage}. The content is {@linkplain WireLimits#split split} into
+     * pieces, because the parser limits the length of each string.
+     */
     private record Note(
             String topic, @JsonProperty(required = true) List<String> content) {
         WireMessage toMessage() {

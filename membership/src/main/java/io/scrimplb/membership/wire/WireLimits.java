@@ -54,18 +54,18 @@ public final class WireLimits {
     public static final int PAGE_BYTES = 60_000;
 
     /**
-     * Maximum number of strings into which the settings are split. ASCII-escaped JSON needs up to three characters per
-     * byte of an error page.
+     * Settings are sent as a list of short strings, and this is the most strings allowed. It leaves room for error
+     * pages, which can triple in size when escaped as ASCII JSON.
      */
     static final int SETTINGS_PIECES = (SETTINGS_CHARS + 3 * PAGE_BYTES) / STRING_CHARS + 1;
     /**
-     * Maximum number of entries per list in a join token. A token lists its allowed domains, port ranges and address
-     * ranges. Certificates have the same limit.
+     * A join token may list at most this many domains. The same limit applies to its port ranges and its address
+     * ranges, and matches the limit in certificates.
      */
     public static final int CLAIMS = 64;
     /**
-     * Bytes reserved in a message for everything other than applications, mostly for the domains, ports and addresses
-     * that the member's token allows.
+     * Bytes of an announcement message that are not available for applications. Most are reserved for the member's
+     * allowed domains, ports and addresses, which a load balancer adds when it relays the message.
      */
     static final int ENVELOPE_BYTES = 24 * 1024;
     /**
@@ -79,7 +79,10 @@ public final class WireLimits {
     public static final int REPORT_LINES = 20;
     /** Maximum length of a line in a report. */
     public static final int REPORT_CHARS = 500;
-    /** Maximum number of problems reported per message. Additional problems are only counted. */
+    /**
+     * Maximum number of invalid applications per announcement for which a reason is reported. Any others are only
+     * counted.
+     */
     public static final int PROBLEMS = 10;
 
     /** Maximum length of a member's program version. A longer version is ignored. */

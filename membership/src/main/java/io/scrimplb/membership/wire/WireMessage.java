@@ -40,7 +40,7 @@ public sealed interface WireMessage {
      * A backend's announcement, relayed from one load balancer to another.
      *
      * @param memberId the backend's id
-     * @param facts the facts verified by the backend's connection to the sender
+     * @param facts the backend's address, credential and permissions, as known to the relaying load balancer
      */
     record RelayedAnnouncement(String memberId, Announcement announcement, MemberFacts facts) implements WireMessage {}
 
@@ -87,9 +87,9 @@ public sealed interface WireMessage {
     }
 
     /**
-     * A backend's report of its current condition.
+     * A backend's report of its load, health and drain state.
      *
-     * @param sequence a positive number that increases with every message, so that an older condition never replaces a
+     * @param sequence a positive number that increases with every message, so that an older report never replaces a
      *     newer one
      */
     record Condition(long sequence, @JsonUnwrapped BackendCondition condition) implements WireMessage {}
@@ -110,7 +110,7 @@ public sealed interface WireMessage {
     /** A member's question about how a load balancer handles an application. */
     record Ask(Inquiry inquiry) implements WireMessage {}
 
-    /** The answer to an {@link Ask}. Its lists have the limits of a {@link Report}. */
+    /** The answer to an {@link Ask}. Its lists of text are truncated in the same way as those of a {@link Report}. */
     record Answer(Placement placement) implements WireMessage {
         public Answer {
             placement = new Placement(

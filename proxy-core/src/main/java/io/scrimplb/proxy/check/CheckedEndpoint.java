@@ -43,7 +43,10 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     private final EndpointHealth health;
     private CheckTarget target;
 
-    /** The most recently requested target. Accessed only by {@link HealthChecks}, under its lock. */
+    /**
+     * The newest check settings, which the event loop may not have applied yet. Only {@link HealthChecks} accesses this
+     * field, under its lock.
+     */
     private CheckTarget latest;
 
     private @Nullable ScheduledFuture<?> next;
@@ -57,7 +60,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     /** Time of the last logged failure, or null if none has been logged. */
     private @Nullable Long loggedNanos;
 
-    /** Whether the last failure was logged, in which case the recovery is also logged. */
+    /** Whether the endpoint's current failure was logged. A recovery is logged only if the failure was. */
     private boolean logged;
 
     /** The latest result, published for other threads. */
@@ -73,12 +76,12 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         this.key = target.endpoint().key();
     }
 
-    /** May be called from any thread. */
+    /** Returns the event loop that runs this endpoint's checks. May be called from any thread. */
     Loop loop() {
         return loop;
     }
 
-    /** May be called from any thread. */
+    /** Returns the key of the endpoint being checked. May be called from any thread. */
     EndpointKey key() {
         return key;
     }
@@ -88,7 +91,10 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         return last;
     }
 
-    /** Records the requested target and returns whether it has changed. */
+    /**
+     * Remembers {@code wanted} as the newest check settings, and returns whether they differ from the previous ones. If
+     * so, the caller must pass them to {@code retarget} on the event loop.
+     */
     boolean next(CheckTarget wanted) {
         boolean different = !wanted.equals(latest);
         latest = wanted;
@@ -119,8 +125,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /**
-     * Discards previous results and schedules a check as soon as possible. The endpoint does not count as healthy until
-     * it passes that check.
+     * Restarts checking as soon as possible. Unless the checks are for this host's own endpoints, earlier results are
+     * discarded, so the endpoint must pass a new check to count as healthy.
      */
     private void start() {
         if (stopped) {
@@ -134,7 +140,10 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         plan(checks.firstDelayNanos());
     }
 
-    /** Replaces the target, and restarts checking if the health check or the version has changed. */
+    /**
+     * Applies new settings for this endpoint. Checking starts over if the health check definition or the application
+     * version has changed.
+     */
     void retarget(CheckTarget changed) {
         boolean same = target.check().equals(changed.check())
                 && target.endpoint().version().equals(changed.endpoint().version());
@@ -145,9 +154,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /**
-     * Called when the load balancers have redistributed the health checks among themselves. If this load balancer is
-     * now responsible for the endpoint and the next check is more than two intervals away, the check is rescheduled to
-     * run sooner.
+     * Brings the next check forward if this load balancer has just become responsible for checking the endpoint. While
+     * another load balancer was responsible, checks ran only about once a minute here, so the next one may be far off.
      */
     void shareChanged() {
         ScheduledFuture<?> planned = next;

@@ -33,7 +33,9 @@ final class H2HealthHandler extends ByteToMessageDecoder {
     private final Frames frames = new Frames();
 
     /**
-     * @param head the request in the form of HTTP/1.1
+     * Converts a health check request to HTTP/2.
+     *
+     * @param head the request head in HTTP/1.1 format, from which the headers are copied
      * @param secure whether the connection uses TLS
      */
     H2HealthHandler(HealthRequest check, byte[] head, String host, String path, boolean secure) {

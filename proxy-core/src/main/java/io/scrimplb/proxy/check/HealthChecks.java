@@ -38,7 +38,10 @@ public final class HealthChecks {
     private final boolean local;
     private final Map<EndpointState, CheckedEndpoint> checked = new IdentityHashMap<>();
 
-    /** The {@link System#nanoTime()} at which the most recently scheduled initial check is due. */
+    /**
+     * The {@link System#nanoTime()} at which the last added endpoint gets its first check. The next new endpoint is
+     * scheduled slightly later, so that adding many endpoints does not cause a burst of checks.
+     */
     private final AtomicLong lastFirstNanos = new AtomicLong(System.nanoTime());
 
     private volatile long leastDelayNanos;
@@ -60,8 +63,8 @@ public final class HealthChecks {
             gone.remove(state);
             CheckedEndpoint present = checked.get(state);
             if (present == null) {
-                // Always assign an endpoint to the same event loop. If its checker is replaced, the old one then stops
-                // before the new one starts.
+                // Choose the event loop by hash, so that an endpoint that is removed and added again gets the same
+                // loop. This guarantees that its old checker stops before the new one starts.
                 Loop loop = loops.loops()
                         .get(Math.floorMod(state.hashCode(), loops.loops().size()));
                 CheckedEndpoint added = new CheckedEndpoint(this, loop, target);
@@ -95,7 +98,10 @@ public final class HealthChecks {
         return checked.keySet().stream().noneMatch(state -> state.health().has(EndpointFact.UNCHECKED));
     }
 
-    /** Returns the minimum check interval per endpoint that keeps the total rate within {@link #MAX_PER_SECOND}. */
+    /**
+     * Returns how long to wait between two checks of the same endpoint, so that all endpoints together stay within
+     * {@link #MAX_PER_SECOND}. For example, with 600 endpoints, each is checked at most every two seconds.
+     */
     static long leastDelayNanos(int endpoints) {
         return endpoints * (TimeUnit.SECONDS.toNanos(1) / MAX_PER_SECOND);
     }

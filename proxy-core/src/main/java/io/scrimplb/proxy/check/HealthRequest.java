@@ -49,7 +49,12 @@ public final class HealthRequest {
     private @Nullable Future<?> waiting;
     private @Nullable Channel channel;
 
-    /** @param result called once, possibly before {@link #begin} returns, unless {@link #abort} is called first */
+    /**
+     * Prepares a health check without starting it.
+     *
+     * @param result receives the result once, possibly before {@link #begin} returns. It is not called after {@link
+     *     #abort}
+     */
     public HealthRequest(Loop loop, CheckTarget target, Consumer<CheckResult> result) {
         this.loop = loop;
         this.target = target;
@@ -102,7 +107,10 @@ public final class HealthRequest {
                 target.upstream().connection().proxyProtocol(), new ClientAddresses(own, listener, false));
     }
 
-    /** Returns the channel's local address, or a loopback address for a tunnel stream that has none. */
+    /**
+     * Returns the local address of the connection. A connection through a tunnel may have no local address, in which
+     * case the loopback address is used.
+     */
     private InetSocketAddress ownAddress(Channel open) {
         return open.localAddress() instanceof InetSocketAddress own && own.getPort() != 0
                 ? own

@@ -22,14 +22,17 @@ final class CompressionBudget {
      */
     static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Number of tenant accounts at which idle accounts are discarded. */
+    /** Once usage is tracked for this many tenants, idle tenants are forgotten before a new one is added. */
     private static final int FEW_TENANTS = 64;
 
     private final LongSupplier memoryLimit;
     private final Account all;
     private final Map<String, Account> tenants = new HashMap<>();
 
-    /** Tracks CPU time in a token bucket, along with the memory in use. */
+    /**
+     * The compression budget of one tenant or of the whole event loop. It tracks the CPU time left, as a token bucket,
+     * and the memory in use.
+     */
     private static final class Account {
         private final int timePart;
         private final long burstNanos;
@@ -51,8 +54,8 @@ final class CompressionBudget {
         }
 
         /**
-         * Returns whether an allocation fits within the limit. The first compressor is always allowed, however small
-         * the loop's memory share is.
+         * Returns whether another {@code bytes} of memory can be used without exceeding {@code limit}. The first
+         * compressor always fits, so that compression works even with a very small limit.
          */
         boolean fits(long bytes, long limit) {
             return heldBytes == 0 || heldBytes + bytes <= limit;
@@ -87,8 +90,8 @@ final class CompressionBudget {
     }
 
     /**
-     * Reserves memory and returns whether enough was available. A tenant may use half of the limit, and a quarter is
-     * reserved for the operator.
+     * Tries to reserve memory for a compressor, and returns whether it succeeded. A single tenant may use at most half
+     * of the memory limit. The last quarter of the limit is available only to the operator's own applications.
      */
     boolean reserve(String tenant, long bytes, long nowNanos) {
         long limit = memoryLimit.getAsLong();

@@ -24,14 +24,20 @@ public final class CompressionStage implements ResponseStage {
     private final String tenant;
     private final List<ContentCoding> accepted;
 
-    /** The client's {@code If-None-Match} value if it contains ETags of compressed responses, otherwise empty. */
+    /**
+     * The {@code If-None-Match} header as the client sent it, which tells which compressed copies the client has
+     * cached. Empty if the header names no such copy.
+     */
     private final String cachedTags;
 
     private boolean forbidden;
 
     /**
+     * Prepares to compress the response to {@code request}.
+     *
      * @param tenant the tenant whose compression budget is charged
-     * @param edits receives the request header edits that restore the application's ETags in conditional headers
+     * @param edits the request's header edits. This constructor adds edits that turn ETags such as {@code W/"a-gzip"}
+     *     back into the {@code "a"} that the application issued
      */
     public CompressionStage(Compressors compressors, String tenant, RequestHead request, HeaderEdits edits) {
         this.compressors = compressors;
@@ -39,10 +45,9 @@ public final class CompressionStage implements ResponseStage {
         boolean unchanged = !value(request, "range").isEmpty() || hasNoTransform(value(request, "cache-control"));
         accepted = unchanged ? List.of() : ContentCoding.accepted(value(request, "accept-encoding"));
         List<ContentCoding> all = List.of(ContentCoding.values());
-        // Convert the ETags of compressed responses back to the application's original ETags. For GET and HEAD, do so
-        // only for encodings that this response could use.
-        // For example, a range response is never compressed. If a 304 validated a gzipped copy, Chromium would take the
-        // range from the gzipped bytes.
+        // Turn ETags such as W/"a-gzip" back into "a", so that the application recognizes them. For GET and HEAD, skip
+        // encodings that this response cannot use. Otherwise a range request, which is never compressed, could get a
+        // 304 for a cached gzip copy, and Chromium would read the range from the gzipped bytes.
         boolean reads = request.methodIs("GET") || request.methodIs("HEAD");
         cachedTags = restoreTags(request, "If-None-Match", reads ? accepted : all, edits);
         restoreTags(request, "If-Match", all, edits);
@@ -54,8 +59,10 @@ public final class CompressionStage implements ResponseStage {
     }
 
     /**
-     * Converts the ETags of compressed responses in a conditional request header back to the ETags that the application
-     * issued. Returns the header value as the client sent it, or an empty string if nothing was converted.
+     * Rewrites the ETags in the request header {@code name} to the form that the application issued. For example,
+     * {@code W/"a-gzip"} becomes {@code "a"}.
+     *
+     * @return the header value as the client sent it, or an empty string if no ETag needed rewriting
      */
     private static String restoreTags(
             RequestHead request, String name, List<ContentCoding> codings, HeaderEdits edits) {
@@ -101,8 +108,9 @@ public final class CompressionStage implements ResponseStage {
     }
 
     /**
-     * Replaces the application's ETag in a 304 response with the ETag of the compressed copy that the client has
-     * cached. A cache needs the matching ETag to find its stored response (RFC 9111, 4.3.4).
+     * Makes a 304 response carry the ETag under which the client cached its compressed copy. For example, the
+     * application's {@code "a"} becomes {@code W/"a-gzip"}. Without the matching ETag, the cache would not find its
+     * stored response (RFC 9111, 4.3.4).
      */
     private void repeatCachedTag(String own, Response response) {
         for (ContentCoding coding : accepted) {
@@ -115,9 +123,10 @@ public final class CompressionStage implements ResponseStage {
     }
 
     /**
-     * Returns whether this content might be compressed for any client. The minimum size is not checked for a 206 or 304
-     * response, which does not reveal the full size. A 304 usually has no content type either, and is then assumed to
-     * be compressible.
+     * Returns whether a response is suitable for compression, regardless of what this client accepts.
+     *
+     * <p>A 206 or 304 response does not carry the full content, so its length is ignored. A 304 without a content type
+     * is assumed to be compressible.
      */
     private static boolean isCompressible(int status, List<HttpHeader> headers, long length) {
         String coding = value(headers, "Content-Encoding");
@@ -158,7 +167,11 @@ public final class CompressionStage implements ResponseStage {
         return all;
     }
 
-    /** @param name the header name in lower case */
+    /**
+     * Returns all values of a request header joined by commas, or an empty string if it is absent.
+     *
+     * @param name the header name in lower case
+     */
     private static String value(RequestHead request, String name) {
         HeaderLines lines = request.lines;
         String all = "";

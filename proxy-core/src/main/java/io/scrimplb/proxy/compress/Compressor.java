@@ -11,8 +11,9 @@ import java.util.function.Consumer;
 final class Compressor implements BodyTransformer {
 
     /**
-     * The CPU time charged for one call to the encoder is capped at this value plus {@link #MAX_NANOS_PER_BYTE} per
-     * byte. A call takes longer only if the thread was paused, and a pause should not use up the compression budget.
+     * Caps the time that one encoder call is charged to the compression budget. The cap is this value plus {@link
+     * #MAX_NANOS_PER_BYTE} for each input byte. Without it, a thread pause such as garbage collection would count as
+     * compression time and use up the budget.
      */
     private static final long MAX_NANOS_PER_CALL = 2_000_000;
 

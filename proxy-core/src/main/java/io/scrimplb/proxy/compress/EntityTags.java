@@ -30,8 +30,8 @@ final class EntityTags {
     }
 
     /**
-     * Converts the ETags of compressed responses back to the application's original ETags. The input is an {@code
-     * If-None-Match} or {@code If-Match} value. A tag is converted only if it names one of the given codings.
+     * Restores the application's ETags in {@code tags}, which is an {@code If-None-Match} or {@code If-Match} value.
+     * For example, {@code W/"a-gzip"} becomes {@code "a"} if {@code codings} includes gzip.
      */
     static String original(String tags, List<ContentCoding> codings) {
         return COMPRESSED

@@ -9,8 +9,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One address of an application within a snapshot. It is immutable except for its {@link EndpointState}, which is
- * shared across snapshots by endpoints with the same key.
+ * One address at which an application can be reached. Endpoints are immutable and belong to a routing snapshot. Health
+ * and load are kept in an {@link EndpointState}, which carries over to the next snapshot if the endpoint's key stays
+ * the same.
  */
 public final class Endpoint {
     private final EndpointKey key;
@@ -22,9 +23,11 @@ public final class Endpoint {
     private final Optional<LocalContent> content;
 
     /**
+     * Creates an endpoint.
+     *
      * @param version the application version, or empty if there is none
      * @param child describes the child load balancer at this address, or null for an application
-     * @param name distinguishes the endpoint from its member's other endpoints in the upstream; may be empty
+     * @param name tells apart several endpoints of one application on the same cluster member; may be empty
      * @param content the directory or Unix socket behind the endpoint; empty if the application listens on the port
      *     itself
      */
@@ -50,8 +53,8 @@ public final class Endpoint {
     }
 
     /**
-     * Returns the name that distinguishes this endpoint from its member's other endpoints in the upstream. May be
-     * empty.
+     * Returns the endpoint's name, which may be empty. Names tell endpoints apart when one cluster member runs several
+     * for the same application.
      */
     public String name() {
         return name;
@@ -62,14 +65,14 @@ public final class Endpoint {
     }
 
     /**
-     * Returns whether the endpoint may serve a different path than the one requested. Examples are a file server with a
-     * fallback file and a child load balancer with a rewrite.
+     * Returns whether the endpoint may serve a different path than the one requested. For example, a file server may
+     * serve a fallback file, and a child load balancer may rewrite the path.
      *
-     * <p>The proxy needs the final path for its access check. It asks such an endpoint for that path by sending a
-     * request with the {@link LocalContent#QUESTION} header value.
+     * <p>Access filters must check the path that is really served. The proxy therefore asks such an endpoint first, by
+     * sending a request with the {@link LocalContent#QUESTION} header value.
      *
-     * <p>This method must return false for an ordinary application, which would ignore the header and execute the
-     * unchecked request.
+     * <p>An ordinary application must never be asked. It would ignore the header and execute the request before access
+     * has been checked.
      */
     public boolean mayChangePath() {
         return content.isPresent() && content.get().mayChangePath();
@@ -111,14 +114,17 @@ public final class Endpoint {
         return state;
     }
 
-    /** Returns whether the endpoint has no known problem. Balancers use unfit endpoints only as a last resort. */
+    /**
+     * Returns whether the endpoint has no known problem, such as a failed health check. An endpoint with a problem gets
+     * requests only as a last resort.
+     */
     public boolean fit() {
         return state.health().fit();
     }
 
     /**
-     * Returns a label for log messages, normally the address. An endpoint behind a tunnel has a synthetic address, so
-     * its member and name are shown instead.
+     * Returns a label for log messages, normally the address. The address of an endpoint behind a tunnel is made up and
+     * would not help the operator, so its label names the cluster member instead.
      */
     public String shown() {
         return TunnelAddress.is(address().getAddress())

@@ -18,12 +18,15 @@ public final class EndpointState {
     static final long FAULT_QUIET_NANOS = 60_000_000_000L;
 
     /**
-     * When an endpoint sends extra bytes after the end of a response, connection reuse for that endpoint is disabled
-     * for this long.
+     * How long the proxy stops reusing connections to an endpoint after it has sent extra bytes beyond the end of a
+     * response.
      */
     public static final Duration SURPLUS_MEMORY = Duration.ofHours(1);
 
-    /** A connection whose first packet was lost takes longer than this (RFC 6298, 2.1). */
+    /**
+     * A connect that takes less than this cannot have been delayed by a lost first packet, because TCP waits a second
+     * before resending it (RFC 6298, 2.1).
+     */
     private static final long LOST_PACKET_NANOS = 800_000_000L;
 
     private final EndpointHealth health = new EndpointHealth();
@@ -62,7 +65,10 @@ public final class EndpointState {
         return health;
     }
 
-    /** Returns the detector that notices when an idle connection blocks the endpoint from serving other connections. */
+    /**
+     * Returns the detector for servers with few workers, where an idle keep-alive connection can occupy a worker and
+     * leave other connections unanswered.
+     */
     public BlockedWorkerDetector blockedWorker() {
         return blockedWorker;
     }
@@ -102,8 +108,8 @@ public final class EndpointState {
     }
 
     /**
-     * Enables tracking of expected resource use. It is off by default because few policies need it and there may be
-     * 100,000 endpoints.
+     * Starts estimating the CPU and memory that this endpoint's requests use. This is off by default to save memory:
+     * few balancing policies need the estimate, and there may be 100,000 endpoints.
      */
     public synchronized void countUse() {
         if (expectedUse == null) {
@@ -111,12 +117,12 @@ public final class EndpointState {
         }
     }
 
-    /** Returns the number of attempts in flight across all event loops. */
+    /** Returns the number of requests and sessions that this endpoint is currently handling, across all event loops. */
     public int inFlight() {
         return inFlight.get();
     }
 
-    /** Counts a new attempt and returns the updated number of attempts in flight. */
+    /** Counts a request or session that was assigned to this endpoint, and returns how many are now in flight. */
     public int attemptBegun() {
         return inFlight.incrementAndGet();
     }
@@ -125,12 +131,15 @@ public final class EndpointState {
         inFlight.decrementAndGet();
     }
 
-    /** Returns how many attempts in flight are long-lived streams, such as WebSockets. */
+    /** Returns how many of the requests in flight are long-lived streams, such as WebSockets. */
     public int streams() {
         return streams.get();
     }
 
-    /** Adjusts the stream count. Pass 1 when an attempt becomes a stream, and -1 just before the stream ends. */
+    /**
+     * Updates the number of long-lived streams, such as WebSockets. Pass 1 when a request turns into a stream, and -1
+     * just before the stream ends.
+     */
     public void streams(int change) {
         streams.addAndGet(change);
         counters.streams(change);
@@ -153,8 +162,9 @@ public final class EndpointState {
         }
         long slowNanos = health.ejection().slowNanos(nowNanos);
         if (health.ejection().connected(nowNanos) && slowNanos > 0 && slowNanos < LOST_PACKET_NANOS) {
-            // Record the slow connect time. The delay is too short for packet loss, so the endpoint is just far away.
-            // Other code records only the winner of parallel connection attempts, and a distant endpoint may never win.
+            // The endpoint was marked unreachable for connecting slowly, but it is only far away: packet loss would
+            // have taken longer. Record its connect time, so that the proxy waits longer next time. Normally only the
+            // fastest of several parallel attempts is recorded, which a distant endpoint may never be.
             connectPatience.connected(connectPatience.nanos() + slowNanos);
         }
         if (!fault.isEmpty()) {
@@ -179,8 +189,8 @@ public final class EndpointState {
     }
 
     /**
-     * Records that the endpoint sent extra bytes after the end of a response. This applies only if the endpoint had
-     * received the complete request.
+     * Records that the endpoint sent extra bytes after the end of a response. Call this only if the request had been
+     * sent completely.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */
@@ -209,7 +219,10 @@ public final class EndpointState {
         http1Only = agreed;
     }
 
-    /** Whether the endpoint was removed from the spec. Current exchanges may finish, but idle connections are closed. */
+    /**
+     * Returns whether the endpoint has been removed from the proxy's configuration. Requests in flight may finish, but
+     * idle connections are closed.
+     */
     public boolean retired() {
         return retired;
     }

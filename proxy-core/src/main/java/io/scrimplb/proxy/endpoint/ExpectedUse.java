@@ -26,7 +26,10 @@ public final class ExpectedUse {
         bytes.addAndGet(-memoryBytes);
     }
 
-    /** Records that a load report has arrived, which is assumed to cover the requests now in flight. */
+    /**
+     * Takes the requests now in flight as the baseline for a new load report. The report is assumed to include their
+     * cost, so estimates add only the change from this point on.
+     */
     void reported() {
         reportedMicroCores = microCores.get();
         reportedBytes = bytes.get();

@@ -17,27 +17,27 @@ public final class ResponseTime {
     static final long HALF_LIFE_NANOS = 5_000_000_000L;
 
     /**
-     * The weight in the moving average of a slower-than-average response. Finagle uses 1, but then a single slow
-     * request diverts traffic from its endpoint for seconds. In a simulation with 1% slow requests, a weight of 1
-     * raised the 99th percentile latency by 20%.
+     * How far a slow response pulls the average up, as a fraction of the difference between the two. Finagle uses 1,
+     * but then a single slow response diverts traffic from its endpoint for seconds. In a simulation with 1% slow
+     * requests, that raised the 99th percentile latency by 20%.
      */
     private static final double RISE = 0.3;
 
     /**
-     * Minimum interval between recorded samples of typical duration. This avoids cache-line contention on every
-     * request.
+     * A response time is ignored if it arrives this soon after the last recorded one, unless it is unusually slow.
+     * Otherwise the event loops would contend for the same cache line on every request.
      */
     private static final long SAMPLE_NANOS = 1_000_000;
 
     /**
-     * A faster-than-average sample gets at least this weight. The average therefore recovers quickly from a single slow
-     * response, even at high request rates.
+     * A fast response pulls the average down by at least this fraction of the difference between the two. This lets the
+     * average recover quickly from a single slow response, even at high request rates.
      */
     private static final double FALL = 0.2;
 
     /**
-     * The time unit for recent samples. To fit in one byte, a duration is divided by this unit and stored as its square
-     * root. One byte covers up to 4 s. For durations near 16 ms, the resolution is 2 ms.
+     * The unit for packing a response time into one byte, as {@code sqrt(nanos / UNIT_NANOS)}. The square root lets a
+     * byte cover up to 4 s and still keeps short times precise: around 16 ms, one step is 2 ms.
      */
     private static final long UNIT_NANOS = 62_500;
 
@@ -78,8 +78,9 @@ public final class ResponseTime {
     private long recent;
 
     /**
-     * Returns the fraction of the last eight responses that took longer than {@code nanos}, or 0 if there are fewer
-     * than four samples. The samples decay in the same way as the average.
+     * Returns the fraction of the last eight responses that took longer than {@code nanos}, or 0 if there have been
+     * fewer than four. While no responses arrive, the recorded times gradually shrink, so that an unused endpoint does
+     * not look slow forever.
      */
     public double shareAbove(double nanos, long nowNanos) {
         double unit = weight(nowNanos) * UNIT_NANOS;
@@ -122,8 +123,8 @@ public final class ResponseTime {
     }
 
     /**
-     * Returns the decay factor of the average: 1/2 after one half-life, 1/4 after two, and so on. Values in between are
-     * interpolated linearly to avoid calling exp().
+     * Returns the factor by which the average has decayed since the last response: 1/2 after one half-life, 1/4 after
+     * two, and so on. Values in between are interpolated linearly to avoid calling exp().
      */
     private double weight(long nowNanos) {
         long age = Math.max(0, nowNanos - (long) SEEN.getOpaque(this));

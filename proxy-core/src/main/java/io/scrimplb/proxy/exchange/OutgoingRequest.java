@@ -204,7 +204,10 @@ public final class OutgoingRequest {
         return unframed;
     }
 
-    /** Returns the trailer lines of a completed body that is forwarded without framing, otherwise an empty array. */
+    /**
+     * Returns the trailer lines once the body is complete. The result is empty if the body is forwarded in chunks,
+     * because the last chunk then carries the trailers.
+     */
     public byte[] trailers() {
         return body.trailers();
     }

@@ -39,7 +39,11 @@ public record Explanation(
                 && certificate.map(CertificateStep::isValid).orElse(true);
     }
 
-    /** @param protocol {@code http}, {@code https} or {@code tcp} */
+    /**
+     * The listener that would accept the connection.
+     *
+     * @param protocol {@code http}, {@code https}, {@code tcp} or {@code udp}
+     */
     public record ListenerStep(String name, String address, String protocol) {}
 
     /**
@@ -61,13 +65,19 @@ public record Explanation(
      */
     public record FilterStep(String name, boolean ofApplication, String effect, boolean passes) {}
 
-    /** @param matches whether the route matches the request's path as well as its host */
+    /**
+     * A route for the requested host.
+     *
+     * @param matches whether the route also matches the requested path
+     */
     public record RouteStep(String host, String path, String application, boolean matches) {}
 
     /**
-     * @param policy name of the balancing policy
-     * @param choice how the policy chooses for this request
-     * @param waiting number of requests that wait for an endpoint now
+     * The application that would get the request, and how one of its endpoints would be chosen.
+     *
+     * @param policy the name of the balancing policy
+     * @param choice a description of how the policy chooses an endpoint for this request
+     * @param waiting the number of requests currently queued for an endpoint
      */
     public record UpstreamStep(
             String application, String policy, String choice, int waiting, List<EndpointStep> endpoints) {
@@ -77,12 +87,14 @@ public record Explanation(
     }
 
     /**
+     * One endpoint of the application, and its chance of getting the request.
+     *
      * @param limit the endpoint's maximum number of concurrent requests; empty if unlimited
-     * @param rating empty if the policy does not rate endpoints or has no data yet
+     * @param rating the balancing policy's score; empty if the policy does not rate endpoints or has no data yet
      * @param candidate whether the policy considers the endpoint for this request
-     * @param share the fraction of such requests that the endpoint would currently receive, from 0 to 1; empty if the
-     *     request would be queued
-     * @param objections the reasons to avoid the endpoint; empty if it receives its full share
+     * @param share the probability that the endpoint gets the request, from 0 to 1; empty if the request would be
+     *     queued
+     * @param objections the reasons why the endpoint gets less traffic than usual, if any
      */
     public record EndpointStep(
             String address,
@@ -99,7 +111,11 @@ public record Explanation(
         }
     }
 
-    /** @param fact short name, such as {@code draining} */
+    /**
+     * A reason why an endpoint gets fewer requests than usual, or none.
+     *
+     * @param fact a short name for the reason, such as {@code draining}
+     */
     public record Objection(String fact, String reason, Optional<Instant> since) {}
 
     /**
@@ -114,7 +130,7 @@ public record Explanation(
             FORWARDED,
             /** All endpoints have a known problem, but the request is sent to one of them anyway. */
             TRIED,
-            /** The request waits for an endpoint, and gets 503 if none comes in time. */
+            /** The request is queued, and gets a 503 if no endpoint becomes available in time. */
             WAITS,
             /** The proxy generates the response itself. */
             ANSWERED,

@@ -106,6 +106,8 @@ final class ExplanationBuilder {
     }
 
     /**
+     * Records the route that the request takes, and the closest alternatives.
+     *
      * @param ofHost the host's routes, best first
      * @param path the normalised path
      * @param taken the selected route, or null if there is none
@@ -134,7 +136,11 @@ final class ExplanationBuilder {
         return length;
     }
 
-    /** @param reached whether the request reaches the upstream instead of being answered by a filter */
+    /**
+     * Records how the application's endpoint would be chosen.
+     *
+     * @param reached false if a filter answers the request before it reaches the application
+     */
     void upstream(UpstreamPreview preview, Upstream to, boolean reached) {
         upstream = Optional.of(preview.step());
         if (!reached || fate != null) {

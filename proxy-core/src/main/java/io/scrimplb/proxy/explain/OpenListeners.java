@@ -22,7 +22,11 @@ final class OpenListeners {
     private final Snapshot snapshot;
     private final List<Open> open;
 
-    /** @param address the address to which the listener is bound */
+    /**
+     * A listener that clients can connect to.
+     *
+     * @param address the address to which the listener is bound
+     */
     record Open(ListenerHandle handle, InetSocketAddress address, String protocol) {}
 
     OpenListeners(Snapshot snapshot, Map<String, InetSocketAddress> bound, Set<String> udp) {

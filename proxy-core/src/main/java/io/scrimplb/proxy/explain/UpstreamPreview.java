@@ -31,8 +31,8 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * Estimates how an upstream would distribute a hypothetical request. It samples a copy of the balancer many times, so
- * the result reflects the actual policy. It may be used on any thread, but is not thread-safe.
+ * Estimates how likely each endpoint of an application is to get a hypothetical request. It lets a copy of the real
+ * balancer choose many times, and counts the results. It may be used on any thread, but is not thread-safe.
  */
 final class UpstreamPreview {
     private static final String FEWEST = "the endpoint with the fewest requests in flight relative to its weight";
@@ -46,8 +46,9 @@ final class UpstreamPreview {
     private static final int LEAST_CHOICES = 1_000;
 
     /**
-     * Limits the work of a preview, measured as simulated selections times endpoints, because some policies scan every
-     * endpoint for each selection. A preview at this limit takes tens of milliseconds.
+     * Limits the number of simulated selections multiplied by the number of endpoints. Some policies scan every
+     * endpoint for each selection, so an application with many endpoints gets fewer selections. At this limit, a
+     * preview takes tens of milliseconds.
      */
     private static final int MAX_LOOKS = 4_000_000;
 
@@ -139,7 +140,12 @@ final class UpstreamPreview {
                 endpoints);
     }
 
-    /** @param best the highest standing that any of the upstream's endpoints has for this request */
+    /**
+     * Describes the state of {@code endpoint} and its chance of getting the request.
+     *
+     * @param best the best health rank among the application's endpoints. Balancers choose among the endpoints with
+     *     this rank
+     */
     private EndpointStep step(Endpoint endpoint, Standing best) {
         boolean candidate = !mustWait()
                 && ((pick.standing(endpoint) == best && endpoint.weight() > 0 && !isOtherVersion(endpoint))
@@ -160,7 +166,10 @@ final class UpstreamPreview {
                 objections(endpoint));
     }
 
-    /** Returns whether the request would go to a version other than this endpoint's. */
+    /**
+     * Returns whether {@code endpoint} is ruled out because the request would go to a different version of the
+     * application.
+     */
     private boolean isOtherVersion(Endpoint endpoint) {
         return !mustWait() && upstream.balancer().usesVersions() && !chosenVersions.contains(endpoint.version());
     }
@@ -220,8 +229,10 @@ final class UpstreamPreview {
     }
 
     /**
+     * Describes in words how {@code policy} would choose an endpoint for {@code request}.
+     *
      * @param cookie the name of the sticky cookie
-     * @param rating the current rating of an arbitrary endpoint
+     * @param rating the policy's score for any one endpoint, used only to tell what the policy currently measures
      */
     private static String describePolicy(
             BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {

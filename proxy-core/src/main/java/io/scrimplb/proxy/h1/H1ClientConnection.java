@@ -45,12 +45,16 @@ public final class H1ClientConnection extends SweepableHandler {
     private static final int MAX_WAITING_BYTES = 64 * 1024;
 
     /**
-     * When a client half-closes, all its pending input is delivered at once. This divisor limits that input to a
-     * quarter of the buffer budget, which leaves room for the temporary copy made while the buffer grows.
+     * A connection is dropped if its unprocessed input exceeds a quarter of the memory budget for buffers. That can
+     * happen when a client half-closes, because all its pending input then arrives at once. A quarter leaves room for
+     * the copy that is made when the buffer grows.
      */
     private static final int HALF_CLOSED_PART = 4;
 
-    /** A connection that has sent at most this many bytes is closed without checking the kernel for unsent data. */
+    /**
+     * Before closing a connection, the proxy asks the kernel whether any output is still unsent. That system call is
+     * skipped if the connection has written no more than this many bytes.
+     */
     private static final int SHORT_OUTPUT_BYTES = 16 * 1024;
 
     private enum Phase {
@@ -75,7 +79,10 @@ public final class H1ClientConnection extends SweepableHandler {
     private @Nullable Exchange exchange;
     private Phase phase = Phase.HEAD;
 
-    /** Whether {@link #advance} is running. Guards against reentrant calls from the exchange. */
+    /**
+     * Whether {@link #advance} is running. Processing a request can call that method again, and such nested calls are
+     * ignored.
+     */
     private boolean advancing;
 
     /** Whether the client has ended its output (half-close). */
@@ -226,7 +233,7 @@ public final class H1ClientConnection extends SweepableHandler {
         }
     }
 
-    /** @return whether to go on with the next phase */
+    /** Tries to read a request head from the buffered input, and returns whether a new request was started. */
     private boolean takeHead() {
         if (!stream.isWritable()) {
             // Don't take more requests from a client that doesn't read its responses.
@@ -277,7 +284,10 @@ public final class H1ClientConnection extends SweepableHandler {
         }
     }
 
-    /** @return whether to go on with the next phase */
+    /**
+     * Forwards the buffered part of the request body. Returns true if the request has been fully handled, so that the
+     * next one can be read.
+     */
     private boolean takeBody() {
         Exchange current = exchange;
         if (current == null) {
@@ -297,7 +307,8 @@ public final class H1ClientConnection extends SweepableHandler {
         Exchange current = exchange;
         boolean read;
         if (current == null) {
-            // While reading a head, the buffer size need not be checked, because the head size limit already bounds it.
+            // No request is in progress, so keep reading unless the client has stopped reading its responses. The size
+            // limit for request heads keeps the input buffer from growing too large.
             read = stream.isWritable();
         } else {
             read = input.size() <= MAX_WAITING_BYTES && !current.endpointIsFull();
@@ -320,7 +331,7 @@ public final class H1ClientConnection extends SweepableHandler {
     }
 
     /**
-     * Reads the next request or closes.
+     * Continues after a response, by either reading the next request or closing the connection.
      *
      * @param requestRead whether the whole request has been read
      * @param persistent whether the client was told that the connection stays open
@@ -330,14 +341,15 @@ public final class H1ClientConnection extends SweepableHandler {
             return;
         }
         watch.restart(h1.loop.now());
-        // Wait for the next request if the response promised keep-alive. If draining has started since that promise,
-        // the client may still be allowed one last request.
+        // The client may already be sending its next request if the response promised keep-alive. So stay open even if
+        // the listener has begun to drain, provided that the drain has a grace period for such requests.
         if (persistent && (!mustClose() || (!inputEnded && h1.context.lastRequestNanos() > 0))) {
             phase = Phase.HEAD;
             stream.flush();
             advance();
         } else {
-            // Use a lingering close if the client may still be sending this request or may have started the next one.
+            // If the client may still be sending, discard its input for a while before closing. Closing at once would
+            // cause a TCP reset, which can destroy the response.
             close(persistent || !requestRead || !input.isEmpty());
         }
     }
@@ -356,9 +368,10 @@ public final class H1ClientConnection extends SweepableHandler {
     }
 
     /**
-     * Closes the connection after everything written has been sent.
+     * Closes the connection after all output has been sent.
      *
-     * @param linger whether the client may still be sending, so that closing at once could destroy the response
+     * @param linger whether to discard input for a while first. Pass true if the client may still be sending, because
+     *     unread input causes a TCP reset that can destroy the response
      */
     void close(boolean linger) {
         Channel channel = context().channel();
@@ -480,7 +493,8 @@ public final class H1ClientConnection extends SweepableHandler {
         Exchange current = exchange;
         long unsent = (current == null ? 0 : current.unsentBytes())
                 + LingeringClose.pendingBytes(context().channel());
-        // Count all transferred bytes, minus the bytes still buffered. Heads are too small to matter.
+        // Measure progress as the bytes that have really been passed on, so subtract those still waiting in buffers.
+        // Message heads make the count slightly inexact, which does not matter.
         return stream.bytesIn() + stream.bytesOut() - unsent;
     }
 

@@ -38,8 +38,9 @@ final class H1ClientStream implements ClientStream {
     private @Nullable BoundConnections bound;
 
     /**
-     * The key under which the request pacer tracks this client. Empty if the client's requests are never delayed by a
-     * pacer, and null until the first request.
+     * Identifies this client to the request pacer, which delays new requests while a client has too many large
+     * responses in progress. Empty if the connection is exempt because it may carry several clients. Null until first
+     * needed.
      */
     private @Nullable OptionalLong pacedClient;
 
@@ -84,7 +85,7 @@ final class H1ClientStream implements ClientStream {
         sending.put(channel(), part);
     }
 
-    /** Does nothing: the trailer was part of the body. */
+    /** Does nothing, because in HTTP/1.1 any trailers have already been sent with the last chunk of the body. */
     @Override
     public void responseEnd(byte[] trailers) {}
 
@@ -123,7 +124,8 @@ final class H1ClientStream implements ClientStream {
 
     @Override
     public void cut(boolean clientStalls) {
-        // For a close-delimited response, only a TCP reset shows the client that it is incomplete.
+        // Reset the connection if the client has stopped reading. Also reset it if the response has neither a length
+        // nor chunks, because a normal close would make the truncated response look complete.
         if (clientStalls || framing.closeDelimited()) {
             LingeringClose.reset(channel());
         } else {

@@ -76,8 +76,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private long idleSinceNanos;
 
     /**
-     * Whether {@code Connection: close} was added to the request because the endpoint recently sent extra bytes beyond
-     * the end of a response.
+     * Whether the endpoint recently sent extra bytes after a response, which makes it unsafe to reuse this connection.
+     * If so, the current request was sent with {@code Connection: close}.
      */
     private boolean distrusted;
 
@@ -88,8 +88,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private boolean finished;
 
     /**
-     * True while a TLS connection is notifying the exchange that the response has ended. The connection must not be
-     * reused during that call, because the TLS engine may still hold bytes that follow the response.
+     * Blocks reuse of a TLS connection while the end of its response is being handled. At that point, the TLS engine
+     * may still hold extra bytes from the endpoint, which would be mistaken for the next response.
      */
     private boolean decrypting;
 
@@ -97,7 +97,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private boolean awaitsPool;
 
     /**
-     * @param exchange the first exchange to serve, or null
+     * Creates the handler for a new connection to an endpoint.
+     *
+     * @param exchange the request that is waiting for this connection, or null
      * @param encrypts whether the channel has a TLS handler
      */
     H1EndpointConnection(H1Resources h1, EndpointState endpoint, @Nullable Exchange exchange, boolean encrypts) {
@@ -390,7 +392,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         return start.startsWith("HTTP/1.") && start.endsWith(" 408");
     }
 
-    /** @return false when more bytes are needed */
+    /** Tries to parse and handle a response head from {@code in}. Returns false if the head is still incomplete. */
     private boolean takeHead(Exchange current, ByteBuf in) {
         state = State.HEAD;
         int limit = h1.context.snapshot().limits().headerBytes();
@@ -417,18 +419,18 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         } else if (head.status < 200) {
             current.interimResponse(head);
         } else {
-            // The proxy adds "Connection: close" to requests for an endpoint that recently sent extra bytes after a
-            // response. Treat such a connection as keep-alive anyway. Extra bytes are recorded only on keep-alive
-            // connections, and we need to know whether they continue.
+            // A distrusted endpoint recently sent extra bytes after a response, and we need to know whether it still
+            // does. Extra bytes are recorded only on keep-alive connections, so count this connection as one. It is
+            // still closed after the response.
             keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
             boolean announcesBody = head.lines.contentLength != 0 && head.status != 204 && head.status != 304;
             current.responseHead(head, body);
             if (body.done() && exchange == current) {
                 if (announcesBody && channel != null) {
-                    // This is a response to HEAD. Many applications wrongly send the body anyway, in a second write.
-                    // Prompt the endpoint to send any such bytes now, so that they are noticed before the connection is
-                    // reused.
+                    // This is a response to HEAD, for which many applications wrongly send a body in a second write.
+                    // TCP may hold that write back until the first is acknowledged. Send the ACK now, so that a stray
+                    // body shows up before the connection is reused.
                     closing |= !UnreadInput.solicit(channel);
                 }
                 responseEnded(current, in.isReadable());
@@ -447,7 +449,10 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** Lets the kernel forward the next part of the body. */
+    /**
+     * Forwards the next part of the response body from socket to socket inside the kernel, to avoid copying it. Does
+     * nothing if either connection uses TLS or the body is being transformed.
+     */
     private void splice(ChannelHandlerContext ctx, Exchange current) throws MalformedBodyException {
         Channel client = encrypts ? null : current.bypass();
         if (client == null) {
@@ -536,8 +541,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event == ChannelOutputShutdownEvent.INSTANCE) {
-            // A write failed, and its exception has already been reported. Data that the endpoint has sent can still be
-            // read.
+            // A write failed, but the endpoint may already have sent a response that can still be read. Stop writing,
+            // and clear the "lost" flag that exceptionCaught() set.
             lost = false;
             closing = true;
             output.end();
@@ -560,8 +565,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (cause instanceof IOException) {
-            // Do not close here, because Netty follows up with an event that is handled separately. It closes the
-            // channel after a failed read, and shuts down the output after a failed write.
+            // Only record the I/O error, and leave closing to Netty. After a failed read, it closes the channel. After
+            // a failed write, it shuts down just the output, so the response can still be read.
             lost = true;
             return;
         }

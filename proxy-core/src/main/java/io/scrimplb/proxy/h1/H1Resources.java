@@ -40,8 +40,10 @@ public final class H1Resources implements Exchange.Connector {
     private final Function<ListenerHandle, ChannelInboundHandler> http2;
 
     /**
-     * @param http2 creates the handler for a client that sends the HTTP/2 connection preface. The handler receives
-     *     everything after the preface's first empty line
+     * Creates the shared HTTP/1.x objects for one event loop.
+     *
+     * @param http2 creates the handler that takes over when a client starts with the HTTP/2 connection preface. The
+     *     handler receives the input that follows {@code PRI * HTTP/2.0} and the empty line after it
      */
     public H1Resources(
             EventLoops loops, Exchange.Pool exchangePool, Function<ListenerHandle, ChannelInboundHandler> http2) {
@@ -87,7 +89,7 @@ public final class H1Resources implements Exchange.Connector {
     public static int headEnd(byte[] b, int from, int length) {
         for (int i = from; i < length; i++) {
             if (b[i] > '\r') {
-                // Skip the next byte, which cannot be the end of an empty line.
+                // This byte is neither CR nor LF, so the next byte cannot complete an empty line and can be skipped.
                 i++;
             } else if (b[i] == '\n' && i > 0) {
                 byte before = b[i - 1];
@@ -128,7 +130,7 @@ public final class H1Resources implements Exchange.Connector {
     /**
      * Creates the HTTP/1.1 handler for a TLS connection to an endpoint. The caller must fire channelActive on it.
      *
-     * @param exchange the first exchange to serve, or null if it is no longer waiting
+     * @param exchange the request for which the connection was opened, or null if that request no longer needs it
      */
     public ChannelHandler speaking(Endpoint endpoint, @Nullable Exchange exchange) {
         return new H1EndpointConnection(this, endpoint.state(), exchange, true);

@@ -24,9 +24,10 @@ final class HeadReader {
     private long beginNanos;
 
     /**
-     * Reads the next head, or more of the current one.
+     * Tries to parse a request head from {@code in} into {@code head}. If the head is incomplete, call this again when
+     * more input has arrived.
      *
-     * @param in is left at the first byte after the head
+     * @param in the input; after a complete head, it is positioned at the first byte that follows
      * @return whether {@code head} is complete and valid; if not, see {@link #refusal()}
      */
     boolean read(ByteBuf in, H1Resources h1, RequestHead head, LimitSpec limits) {
@@ -61,7 +62,10 @@ final class HeadReader {
         return refusal;
     }
 
-    /** Whether a refused head is the start of an HTTP/2 connection (RFC 9113, 3.4). */
+    /**
+     * Returns whether {@code head}, which the HTTP/1.x parser rejected, is the start of the HTTP/2 connection preface
+     * (RFC 9113, 3.4).
+     */
     static boolean isHttp2(RequestHead head) {
         byte[] bytes = head.bytes;
         return head.methodIs("PRI")
@@ -74,12 +78,12 @@ final class HeadReader {
         return beginNanos;
     }
 
-    /** Whether no byte of the next head has been read. */
+    /** Returns true if reading of the next request head has not begun yet. */
     boolean atStart() {
         return scanned == 0;
     }
 
-    /** @return whether any input remains after the empty lines */
+    /** Skips empty lines before a request line, and returns whether there is input to parse after them. */
     private boolean skipEmptyLines(ByteBuf in) {
         while (scanned == 0 && in.isReadable()) {
             int at = in.readerIndex();

@@ -54,7 +54,10 @@ final class InputBuffer {
         take().release();
     }
 
-    /** Copies the remaining bytes if they lie in a buffer that other connections share. Call after processing. */
+    /**
+     * Moves any unprocessed bytes out of the event loop's shared read buffer into a private one, so that they can be
+     * kept until later. Call this after processing input.
+     */
     void settle(ByteBufAllocator allocator) {
         if (isEmpty()) {
             drop();

@@ -33,7 +33,11 @@ final class RequestOutput {
         ended = true;
     }
 
-    /** @param addsClose whether to add {@code Connection: close} to the head */
+    /**
+     * Writes the request head, and any part of the body that came with it.
+     *
+     * @param addsClose whether to add {@code Connection: close} to the head
+     */
     void send(OutgoingRequest request, boolean addsClose) {
         Channel open = channel;
         if (open == null || ended) {
@@ -70,7 +74,11 @@ final class RequestOutput {
         return length;
     }
 
-    /** @param part the data, which this method releases */
+    /**
+     * Writes the next part of the request body.
+     *
+     * @param part the data, which this method releases
+     */
     void body(ByteBuf part, boolean last) {
         Channel open = channel;
         if (!framesBody || open == null) {

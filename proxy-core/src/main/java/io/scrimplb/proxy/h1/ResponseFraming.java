@@ -25,16 +25,17 @@ final class ResponseFraming {
     }
 
     /**
-     * Chooses the framing for an endpoint's response (RFC 9112, 6.3 and 9.3).
+     * Decides how the client will find the end of the response: by its length, by chunked encoding, or by the
+     * connection closing (RFC 9112, 6.3 and 9.3).
      *
-     * @param body configured by this method to read and convert the endpoint's body
-     * @param mayPersist whether the connection may stay open if the response allows it
+     * @param body the body reader, which this method sets up to produce the chosen format
+     * @param mayPersist false if the connection must close after this response
      */
     void decide(ResponseHead head, RequestFacts request, MessageBody body, boolean mayPersist) {
         modern = request.modern;
         boolean bodiless = head.bodiless(request.isHead);
-        // A HEAD response has the same framing headers as the GET response would. A 204 never has Transfer-Encoding
-        // (RFC 9112, 6.1).
+        // A response without a body normally gets no "Transfer-Encoding: chunked". A HEAD response keeps the header to
+        // mirror the GET response, except with status 204, which must never have it (RFC 9112, 6.1).
         chunked = head.lines.chunked && modern && (!bodiless || (request.isHead && head.status != 204));
         closeDelimited = false;
         if (bodiless) {
@@ -53,7 +54,11 @@ final class ResponseFraming {
         persistent = mayPersist && request.keepAlive && !closeDelimited;
     }
 
-    /** @param edits see {@link RequestFacts#responseEdits} */
+    /**
+     * Writes the response head for the client, with the framing that {@code decide} chose.
+     *
+     * @param edits the header changes, or null; see {@link RequestFacts#responseEdits}
+     */
     HeadBuffer write(ResponseHead head, ResponseWriter writer, @Nullable HeaderEdits edits) {
         Persistence persistence =
                 !persistent ? Persistence.CLOSE : modern ? Persistence.KEEP : Persistence.KEEP_EXPLICIT;

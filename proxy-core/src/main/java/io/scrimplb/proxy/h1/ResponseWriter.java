@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes response heads for clients. One for each event loop; not thread-safe. */
 final class ResponseWriter {
-    /** 426 Upgrade Required: the response has to name the protocol (RFC 9110, 15.5.22). */
+    /**
+     * A response with this status keeps its {@code Upgrade} header, because it must name the required protocol (RFC
+     * 9110, 15.5.22).
+     */
     private static final int UPGRADE_REQUIRED = 426;
 
     private static final byte[] VERSION = "HTTP/1.1 ".getBytes(US_ASCII);
@@ -26,9 +29,9 @@ final class ResponseWriter {
     private final HeadBuffer out = new HeadBuffer();
 
     enum Persistence {
-        /** Without a {@code Connection} header: HTTP/1.1 keeps the connection open. */
+        /** Keep the connection open. This is the default in HTTP/1.1, so no {@code Connection} header is sent. */
         KEEP,
-        /** With {@code Connection: keep-alive}, which HTTP/1.0 clients need. */
+        /** Keep the connection open and send {@code Connection: keep-alive}, which HTTP/1.0 clients need. */
         KEEP_EXPLICIT,
         CLOSE
     }
@@ -87,7 +90,7 @@ final class ResponseWriter {
         out.put(VERSION);
         out.put(head.bytes, head.statusStart, head.statusEnd);
         if (head.statusEnd - head.statusStart == STATUS_DIGITS) {
-            // The space is required even without a reason (RFC 9112, 4).
+            // A space must follow the status code even if there is no reason phrase (RFC 9112, 4).
             out.put(SPACE);
         }
         out.crlf();

@@ -15,7 +15,11 @@ public final class AcceptEncoding {
 
     private final Map<String, Double> weights = new HashMap<>();
 
-    /** @param header all lines of the field, joined by commas; empty if there is none */
+    /**
+     * Parses the {@code Accept-Encoding} header.
+     *
+     * @param header all values of the header joined by commas, or an empty string if it is absent
+     */
     public AcceptEncoding(String header) {
         for (String entry : header.toLowerCase(Locale.ROOT).split(",", MAX_ENTRIES)) {
             int semicolon = entry.indexOf(';');

@@ -70,7 +70,10 @@ public final class Ascii {
         return true;
     }
 
-    /** Whether a comma-separated list contains a token without parameters. Ignores case. */
+    /**
+     * Returns whether the comma-separated list in the byte range contains {@code token}, ignoring case. An element with
+     * parameters, such as {@code token;q=1}, does not match.
+     */
     public static boolean listHas(byte[] b, int start, int end, String token) {
         return count(b, start, end, token, false) > 0;
     }

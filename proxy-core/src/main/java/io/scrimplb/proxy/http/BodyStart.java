@@ -16,7 +16,10 @@ public enum BodyStart {
     /** There is no body, or it cannot be a request. That includes chunked bodies, which begin with a number. */
     HARMLESS,
 
-    /** The body starts with an upper-case word, or too little has arrived to rule that out. */
+    /**
+     * The body could be mistaken for a request. Either it starts with an upper-case word such as {@code GET}, or too
+     * few bytes have arrived to tell.
+     */
     LIKE_A_REQUEST;
 
     /** Number of bytes to inspect. This is enough for any method name, even after a few empty lines. */

@@ -22,9 +22,9 @@ public final class ChunkedBody {
     private static final int MAX_EXTENSION_BYTES = 256;
 
     /**
-     * A body may contain at most this many more bytes of chunk extensions than of data. Without this limit, a client
-     * could bypass the body size limits by sending 256 extension bytes per data byte (CVE-2023-39326; Go uses the same
-     * fix).
+     * Limits how far the total size of a body's chunk extensions may exceed the size of its data. Extensions do not
+     * count towards the body size limit, so a client could otherwise send 256 uncounted bytes with each data byte
+     * (CVE-2023-39326; Go uses the same fix).
      */
     private static final int MAX_EXTENSION_EXCESS_BYTES = 16 * 1024;
 
@@ -70,13 +70,16 @@ public final class ChunkedBody {
     private @Nullable ByteArrayOutputStream trailers;
     private byte[] allowedTrailers = TrailerFields.NONE;
 
-    // These fields track which bytes of the current buffer are forwarded. Contiguous bytes are forwarded as a slice;
-    // otherwise they are copied.
+    // The output of the current take() call. It is the input range from runStart to runEnd for as long as that range
+    // has no gaps. Once bytes in between are dropped, the output is collected in "copy".
     private int runStart;
     private int runEnd;
     private @Nullable ByteBuf copy;
 
-    /** Returns the heap used by the trailers. Their buffer counts twice because it grows by doubling. */
+    /**
+     * Estimates the heap used by the trailers, in bytes. Their buffer grows by doubling, so it is counted at twice the
+     * size of its contents.
+     */
     int trailerBytes() {
         ByteArrayOutputStream begun = trailers;
         return allowedTrailers.length + (begun == null ? 0 : 2 * begun.size());
@@ -85,9 +88,9 @@ public final class ChunkedBody {
     /**
      * Prepares to read a new body.
      *
-     * @param keepFraming true to forward the chunk framing, false to forward only the data
-     * @param passTrailers whether to forward permitted trailer fields, either in the last chunk or, without framing,
-     *     through {@link #trailers()}
+     * @param keepFraming true to forward the body as chunks, false to forward only the data
+     * @param passTrailers whether to forward permitted trailer fields. With {@code keepFraming} they are part of the
+     *     last chunk; otherwise {@link #trailers()} returns them
      * @param blanksAllowed whether to ignore whitespace after a chunk size, which some applications add as padding
      */
     public void begin(boolean keepFraming, boolean passTrailers, boolean blanksAllowed) {
@@ -113,7 +116,7 @@ public final class ChunkedBody {
         return state == State.DONE;
     }
 
-    /** Number of bytes of data so far. */
+    /** Returns the number of data bytes read so far, excluding the chunk framing. */
     long received() {
         return received;
     }
@@ -242,7 +245,7 @@ public final class ChunkedBody {
         }
     }
 
-    /** @return whether to forward the byte */
+    /** Parses one byte of a chunk size line, and returns whether the byte should be forwarded. */
     private boolean sizeByte(byte b) throws MalformedBodyException {
         int digit = Ascii.hex(b);
         if (digit >= 0) {
@@ -332,8 +335,9 @@ public final class ChunkedBody {
     }
 
     /**
-     * Returns the output buffer, creating it from the bytes selected so far if necessary. It is needed once the bytes
-     * to forward have gaps and can no longer be a slice of the input.
+     * Returns the buffer into which output is copied, creating it on first use with the output so far. Output is
+     * normally a slice of the input, but must be copied once something in the middle is dropped, such as a chunk
+     * extension.
      */
     private ByteBuf copyOut(ByteBuf in, ByteBufAllocator allocator) {
         ByteBuf created = copy;

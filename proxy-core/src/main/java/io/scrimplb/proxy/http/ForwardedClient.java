@@ -16,9 +16,9 @@ public final class ForwardedClient {
     private static final InetAddress UNKNOWN = NetUtil.createInetAddressFromIpAddressString("0.0.0.0");
 
     /**
-     * The address that Cloudflare puts in {@code X-Forwarded-For} for requests from other customers' Workers. Although
-     * it is inside Cloudflare's networks, it must be treated as a client and not as a trusted proxy. Anyone can run a
-     * Worker and forge the addresses that precede this one in the header.
+     * The address that Cloudflare puts in {@code X-Forwarded-For} when a request comes from another customer's Worker
+     * script. It is never treated as a trusted proxy, even if Cloudflare's networks are trusted. Anyone can run a
+     * Worker, and could use it to forge the earlier addresses in the header.
      */
     private static final InetAddress CLOUDFLARE_WORKER =
             NetUtil.createInetAddressFromIpAddressString("2a06:98c0:3600::103");
@@ -29,9 +29,11 @@ public final class ForwardedClient {
     private ForwardedClient() {}
 
     /**
-     * Returns the last address in {@code X-Forwarded-For} that is not a trusted proxy. Earlier addresses may be forged.
-     * {@code X-Real-IP} is used only if there is no {@code X-Forwarded-For}, because many proxies pass on a client's
-     * {@code X-Real-IP} unchecked.
+     * Returns the address of the client that originally sent a request.
+     *
+     * <p>Each proxy appends its peer's address to {@code X-Forwarded-For}, so the client is the last entry that is not
+     * a trusted proxy. Earlier entries may be forged. {@code X-Real-IP} is used only if there is no {@code
+     * X-Forwarded-For}, because many proxies pass it on unchecked.
      *
      * @param trusted the networks whose headers are trusted
      * @param peer the direct sender, which is returned if it is untrusted or sends neither header

@@ -9,7 +9,7 @@ public final class HeaderEdit {
     private final String name;
     private final boolean replaces;
 
-    /** The new line with its CRLF; empty if there is none. */
+    /** The header line that this edit adds, including its CRLF. Empty if the edit only removes a header. */
     private final byte[] line;
 
     private HeaderEdit(String name, boolean replaces, byte[] line) {
@@ -99,7 +99,10 @@ public final class HeaderEdit {
         }
     }
 
-    /** The new line with its CRLF; empty if there is none. Don't change it. */
+    /**
+     * Returns the header line that this edit adds, including its CRLF, or an empty array if the edit only removes a
+     * header. The array must not be modified.
+     */
     public byte[] line() {
         return line;
     }

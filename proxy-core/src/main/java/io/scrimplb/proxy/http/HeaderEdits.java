@@ -22,8 +22,9 @@ public final class HeaderEdits {
     }
 
     /**
-     * Creates an edit list for requests, in which setting or removing a header also removes its {@linkplain
-     * HeaderField#isSpellingOf alternative spellings}.
+     * Creates an edit list for requests. Setting or removing a header such as {@code X-Foo} also removes {@linkplain
+     * HeaderField#isSpellingOf alternative spellings} such as {@code X_Foo}, because some applications cannot tell them
+     * apart.
      */
     public static HeaderEdits ofRequest() {
         return new HeaderEdits(true);
@@ -37,7 +38,7 @@ public final class HeaderEdits {
         return new HeaderEdits(false);
     }
 
-    /** Adds an edit, which also applies to headers added by earlier edits. */
+    /** Appends an edit. If it sets or removes a header, it overrides all earlier edits of that header. */
     public void put(HeaderEdit edit) {
         if (setsReservedCookie(edit.line(), 0, edit.nameLength(), edit.line().length)) {
             return;
@@ -65,7 +66,10 @@ public final class HeaderEdits {
         identity = null;
     }
 
-    /** Causes the given identity headers to be removed from the request's trailer, even if the sender is trusted. */
+    /**
+     * Bans identity headers, such as {@code Remote-User}, from the request's trailers. They are removed there even if
+     * the sender is trusted to send them as ordinary headers.
+     */
     public void guardTrailer(IdentityHeaders forbidden) {
         identity = forbidden;
     }
@@ -77,14 +81,16 @@ public final class HeaderEdits {
     }
 
     /**
-     * Prevents the application and later edits from setting cookies whose names start with one of the given prefixes.
-     * See {@link #dropReserved}.
+     * Reserves cookie names for the proxy. After this call, neither the application nor a later edit can set a cookie
+     * whose name starts with one of {@code beginnings}. See {@link #dropReserved}.
      */
     public void reserveCookies(List<String> beginnings) {
         reservedCookies = beginnings;
     }
 
-    /** Drops the lines of an application's response that set a reserved cookie. */
+    /**
+     * Drops each {@code Set-Cookie} header of an application's response that uses a cookie name reserved for the proxy.
+     */
     public void dropReserved(HeaderLines lines) {
         for (int i = 0; !reservedCookies.isEmpty() && i < lines.count; i++) {
             if (setsReservedCookie(lines.bytes, lines.nameStart[i], lines.nameEnd[i], lines.valueEnd[i])) {
@@ -127,7 +133,7 @@ public final class HeaderEdits {
         return false;
     }
 
-    /** Length of all new lines. */
+    /** Returns the total size in bytes of the header lines that the edits add. */
     public int bytes() {
         int bytes = 0;
         for (int i = 0; i < count; i++) {
@@ -137,9 +143,9 @@ public final class HeaderEdits {
     }
 
     /**
-     * Returns a copy of the headers with the edits applied.
+     * Returns a copy of {@code headers} with the edits applied.
      *
-     * @param fixed tests, by lower-case name, whether a header must not be changed
+     * @param fixed receives a lower-case header name, and returns true if edits to that header must be skipped
      */
     public List<HttpHeader> applyTo(List<HttpHeader> headers, Predicate<String> fixed) {
         List<HttpHeader> edited = new ArrayList<>(headers);
@@ -151,7 +157,7 @@ public final class HeaderEdits {
         return List.copyOf(edited);
     }
 
-    /** Writes the new lines. */
+    /** Writes the header lines that the edits add. */
     public void write(HeadBuffer out) {
         for (int i = 0; i < count; i++) {
             out.put(edits[i].line());

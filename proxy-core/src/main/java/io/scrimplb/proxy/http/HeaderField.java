@@ -16,7 +16,10 @@ public final class HeaderField {
     /** Any other field. It is forwarded unchanged. */
     public static final int OTHER = 0;
 
-    /** Only meant for the next hop, or named in {@code Connection}. Never forwarded (RFC 9110, 7.6.1). */
+    /**
+     * A header that applies to a single connection, such as {@code Keep-Alive} or one listed in {@code Connection}. It
+     * is never forwarded (RFC 9110, 7.6.1).
+     */
     public static final int HOP_BY_HOP = 1;
 
     public static final int HOST = 2;
@@ -40,9 +43,9 @@ public final class HeaderField {
     public static final int USER_AGENT = 17;
 
     /**
-     * A header that imitates one of the specially treated headers by using another character in place of a hyphen, such
-     * as {@code X_Real.IP} for {@code X-Real-IP}. It is never forwarded, because CGI, WSGI and PHP turn both spellings
-     * into {@code HTTP_X_REAL_IP}.
+     * A disguised spelling of a sensitive header, such as {@code X_Real.IP} for {@code X-Real-IP}. It is never
+     * forwarded. CGI, WSGI and PHP turn both spellings into {@code HTTP_X_REAL_IP}, so a client could use it to forge
+     * the real header.
      */
     public static final int LOOK_ALIKE = 18;
 
@@ -58,12 +61,20 @@ public final class HeaderField {
 
     public static final int X_REAL_IP = 23;
 
-    /** Other fields in which applications look for the client's address. Only forwarded for trusted peers. */
+    /**
+     * A vendor-specific header with the client's address, such as {@code CF-Connecting-IP}. It is forwarded only if it
+     * comes from a trusted peer.
+     */
     public static final int CLIENT_ADDRESS = 24;
 
     private static final String FORWARDED_FAMILY = "x-forwarded-";
 
-    /** @param guarded whether alternative spellings of the name are classified as {@link #LOOK_ALIKE} */
+    /**
+     * A header name that the proxy recognizes.
+     *
+     * @param guarded whether variants of the name, such as {@code X_Real_IP} for {@code X-Real-IP}, are classified as
+     *     {@link #LOOK_ALIKE} and dropped
+     */
     private record Name(String text, byte[] bytes, int kind, boolean guarded) {
         /**
          * Matches this name, ignoring case. This is faster than {@link HeaderField#is}, especially without the JVM's
@@ -155,7 +166,7 @@ public final class HeaderField {
         }
     }
 
-    /** The kind of a field name. Ignores case. */
+    /** Classifies the header name at {@code offset}, ignoring case, and returns one of this class's constants. */
     public static int kind(byte[] b, int offset, int length) {
         // Every known name starts with a letter, so comparing the first byte rules out most candidates.
         int first = length == 0 ? 0 : b[offset] | 0x20;
@@ -206,7 +217,10 @@ public final class HeaderField {
         return kind == X_REAL_IP || kind == CLIENT_ADDRESS;
     }
 
-    /** Returns whether headers of this kind describe a proxy's client, and so are accepted only from trusted peers. */
+    /**
+     * Returns whether {@code kind} is a header in which a proxy describes the original request, such as {@code
+     * X-Forwarded-For}. A client could forge these headers, so they are accepted only from trusted peers.
+     */
     public static boolean isForwarding(int kind) {
         return switch (kind) {
             case X_FORWARDED_FOR, X_FORWARDED_PROTO, X_FORWARDED_HOST, X_FORWARDED_PORT, OTHER_FORWARDING -> true;
@@ -234,8 +248,9 @@ public final class HeaderField {
     }
 
     /**
-     * Returns whether CGI, WSGI or PHP could treat a header name as equal to {@code name}. They ignore case and convert
-     * non-alphanumeric characters to underscores.
+     * Returns whether an application could mistake the header name in the byte range for {@code name}. For example,
+     * CGI, WSGI and PHP cannot tell {@code X_Real.IP} from {@code x-real-ip}, because they ignore case and turn
+     * punctuation into underscores.
      *
      * @param name the name in lower case
      */
@@ -274,7 +289,10 @@ public final class HeaderField {
         return Ascii.contains(b, start, end, NTLM) || Ascii.contains(b, start, end, NEGOTIATE);
     }
 
-    /** Returns whether headers of this kind are forwarded unchanged, regardless of the request's host and body. */
+    /**
+     * Returns whether request headers of this kind can simply be copied to the endpoint. It returns false for headers
+     * that are dropped or need special handling, such as {@code Host} and {@code Content-Length}.
+     */
     public static boolean isForwarded(int kind, boolean trusted) {
         return switch (kind) {
             case OTHER, ACCEPT, USER_AGENT, AUTHORIZATION, AUTHENTICATE -> true;

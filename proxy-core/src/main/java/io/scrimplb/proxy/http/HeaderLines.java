@@ -44,7 +44,10 @@ public final class HeaderLines {
     private boolean namesFields;
     private boolean trailer;
 
-    /** Like {@link #parse}, for a trailer section. Framing fields have no effect there. */
+    /**
+     * Parses a trailer section in the same way as {@link #parse}, except that {@code Content-Length}, {@code
+     * Transfer-Encoding} and {@code Connection} are not interpreted.
+     */
     @Nullable
     public String parseTrailer(byte[] section, int maxCount) {
         trailer = true;

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Request headers that identify the user or override the request path, and that applications trust without
- * verification. Headers that can be verified, such as {@code Authorization} or a signed token, do not belong here.
- * Immutable.
+ * The request headers that applications trust blindly to identify the user or override the path, such as {@code
+ * Remote-User} and {@code X-Original-URL}. Headers that an application can verify, such as {@code Authorization}, do
+ * not belong here. Immutable.
  *
- * <p>These headers are stripped from every client request. That includes routes without a login, because such a route
- * may lead to the same program as a protected route.
+ * <p>The proxy strips these headers from every client request, so that they cannot be forged. It does so even on public
+ * routes, because the same program may also serve a route that requires a login.
  */
 public final class IdentityHeaders {
     /** The kind of peer that sent a request. */
@@ -22,13 +22,16 @@ public final class IdentityHeaders {
         CLIENT,
 
         /**
-         * A parent load balancer. It may send the well-known identity headers, because it has already stripped any that
-         * came from the client. It may not send identity headers that are configured only here, because it would have
-         * let a client's values through.
+         * A parent load balancer. It is trusted to send the built-in identity headers, because every load balancer
+         * strips those from client requests. Additional headers from the local configuration are not trusted, because
+         * the parent may have passed on a client's forged values.
          */
         PARENT,
 
-        /** A proxy that the operator trusts for identity. It may send all of the headers but {@link LocalContent#FILE_HEADER}. */
+        /**
+         * A proxy that the operator trusts to authenticate users. It may send every identity header except the internal
+         * {@link LocalContent#FILE_HEADER}.
+         */
         IDENTITY_PROXY
     }
 
@@ -108,10 +111,14 @@ public final class IdentityHeaders {
             "SCRIPT_NAME",
             "X-Script-Name");
 
-    /** Only the well-known headers. */
+    /** The built-in identity headers, without any additions from the configuration. */
     public static final IdentityHeaders WELL_KNOWN = new IdentityHeaders(List.of());
 
-    /** @param text in lower case */
+    /**
+     * The name of an identity header.
+     *
+     * @param text the name in lower case
+     */
     private record Name(String text, boolean wellKnown) {}
 
     /** The header names, indexed by length. */
@@ -136,8 +143,10 @@ public final class IdentityHeaders {
     }
 
     /**
-     * Whether a header line must be removed. {@linkplain HeaderField#isSpellingOf Other spellings}, such as {@code Remote_User}, are removed
-     * for every sender, because a proxy in front may have overlooked them.
+     * Returns whether the header named in the byte range is an identity header that {@code sender} may not send.
+     *
+     * <p>{@linkplain HeaderField#isSpellingOf Alternative spellings}, such as {@code Remote_User} for {@code
+     * Remote-User}, are forbidden for every sender. Even a trusted proxy may have let them through from a client.
      *
      * @param start index of the first byte of the header's name
      * @param end index after its last byte

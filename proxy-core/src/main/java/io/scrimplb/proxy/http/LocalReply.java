@@ -85,7 +85,12 @@ public record LocalReply(
             new LocalReply(500, ErrorCause.INTERNAL, "the load balancer failed to process the request", 0);
     public static final LocalReply BAD_BODY = badRequest("the request body is not valid");
 
-    /** @throws IllegalArgumentException if the status is out of range, or the proxy writes one of the headers itself */
+    /**
+     * Validates the reply.
+     *
+     * @throws IllegalArgumentException if the status is out of range, or if a header is managed by the proxy, such as
+     *     {@code Content-Length}
+     */
     public LocalReply {
         headers = List.copyOf(headers);
         body = body == null ? null : body.asReadOnlyBuffer();
@@ -185,8 +190,8 @@ public record LocalReply(
     }
 
     /**
-     * Returns a 400 reply for a path whose interpretations lead to different applications. The detail must be a
-     * constant string.
+     * Returns a 400 reply for a path that could be routed in more than one way, such as {@code /a/..;/b}. The detail
+     * must be a constant string.
      */
     public static LocalReply ambiguousPath(String detail) {
         return new LocalReply(400, ErrorCause.AMBIGUOUS_PATH, detail, 0);

@@ -96,8 +96,8 @@ public final class MessageBody {
     }
 
     /**
-     * Filters the trailers to match the header edits. If an edit sets or removes a header, a trailer with the same name
-     * is dropped. Call this after preparing for the body.
+     * Drops each trailer field whose name is set or removed by a header edit, so that a trailer cannot undo the edit.
+     * Call this after choosing the kind of body, for example with {@code chunked}.
      *
      * @param ofHeader the header edits, or null; must not change until the body ends
      */
@@ -119,8 +119,8 @@ public final class MessageBody {
     }
 
     /**
-     * Reduces the number of bytes still expected. Call this when bytes were forwarded without being read. See {@link
-     * #remaining}.
+     * Counts body bytes that bypassed this object because the kernel forwarded them directly. They are subtracted from
+     * {@link #remaining}.
      */
     public void skip(int bytes) {
         remaining -= bytes;
@@ -136,7 +136,7 @@ public final class MessageBody {
     }
 
     /**
-     * Returns whether the body is delimited by the end of its connection or stream, and that end has not been reached.
+     * Returns whether this is an unfinished body of unknown length, which ends only when its connection or stream does.
      */
     public boolean awaitsEnd() {
         return kind == Kind.UNTIL_END && !ended;
@@ -174,7 +174,10 @@ public final class MessageBody {
         };
     }
 
-    /** Returns the trailer lines of a completed body that is forwarded without framing, otherwise an empty array. */
+    /**
+     * Returns the trailer lines once the body is complete. The result is empty if the body is forwarded in chunks,
+     * because the last chunk then carries the trailers.
+     */
     public byte[] trailers() {
         return kind == Kind.CHUNKED ? chunks().trailers() : trailers;
     }

@@ -5,7 +5,7 @@ import java.util.stream.Collectors;
 
 /** Makes a short, printable excerpt of a message for the log. */
 public final class MessageExcerpt {
-    /** Longest excerpt: enough to find the line in the application's source. */
+    /** Maximum number of bytes quoted from an invalid line. This is enough for a developer to recognize the line. */
     private static final int MAX_BYTES = 80;
 
     /** Number of body bytes shown before the invalid byte. */
@@ -16,7 +16,7 @@ public final class MessageExcerpt {
 
     private MessageExcerpt() {}
 
-    /** The line that starts at {@code start}, with its line end. */
+    /** Returns a printable excerpt of the line that begins at {@code start}, including its escaped line ending. */
     static String ofLine(byte[] b, int start, int end) {
         StringBuilder shown = new StringBuilder();
         int at = start;

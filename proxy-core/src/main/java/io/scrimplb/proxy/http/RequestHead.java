@@ -39,17 +39,21 @@ public final class RequestHead {
     public int targetEnd;
     public int minorVersion;
 
-    /** Path without the query; empty if the target has none. */
+    /**
+     * Start index of the path, which excludes the query. It equals {@code pathEnd} if the request target has no path.
+     */
     public int pathStart;
 
     public int pathEnd;
 
-    /** Host name without the port; empty if the request names none. */
+    /**
+     * Start index of the host name, which excludes the port. It equals {@code hostEnd} if the request names no host.
+     */
     public int hostStart;
 
     public int hostEnd;
 
-    /** Host and port as the client wrote them. */
+    /** Start index of {@code host[:port]}, exactly as the client wrote it. */
     public int authorityStart;
 
     public int authorityEnd;
@@ -57,7 +61,10 @@ public final class RequestHead {
     /** Whether an absolute target has the scheme https. */
     public boolean httpsTarget;
 
-    /** Whether the target contains the host, which then replaces the Host header. */
+    /**
+     * Whether the request target is a full URL, as in {@code GET http://example.com/}. The host in the URL then
+     * replaces the Host header.
+     */
     public boolean absoluteTarget;
 
     /** Whether the request uses connection-based authentication; see {@link HeaderField#logsConnectionIn}. */
@@ -71,7 +78,10 @@ public final class RequestHead {
     public int upgradeLine;
     public int requestIdLine;
 
-    /** Whether all lines were parsed, so that {@link #prefersJson} works even if the head is refused. */
+    /**
+     * Whether all header lines could be parsed. If so, {@link #prefersJson} can choose the format of the error reply
+     * even though the request is rejected.
+     */
     public boolean complete;
 
     /** Whether the request has a {@code CDN-Loop} header, which lists the proxies that it has passed. */
@@ -83,7 +93,7 @@ public final class RequestHead {
     /** Whether the request used HTTP/3. Only logging distinguishes it from HTTP/2. */
     public boolean http3;
 
-    /** Whether the HTTP/2 stream ended with the head. Set after {@link #parse}. */
+    /** Whether the HTTP/2 stream ended with the head, so that no body follows. Set after {@link #parse}. */
     public boolean endsStream;
 
     private int length;
@@ -142,8 +152,8 @@ public final class RequestHead {
     }
 
     /**
-     * Removes any identity headers that this sender is not allowed to supply. The head must be valid. Call this before
-     * changing the path, because removing a header causes the head to be parsed again.
+     * Removes identity headers, such as {@code Remote-User}, that {@code sender} is not trusted to send. The head must
+     * be valid. Call this before changing the path, because removing a header causes the head to be parsed again.
      */
     public void removeIdentity(IdentityHeaders identity, IdentityHeaders.Sender sender) {
         int end = length;
@@ -161,8 +171,8 @@ public final class RequestHead {
     }
 
     /**
-     * Parses bytes that are known to be valid into {@code target}, which may be this head, and carries over the
-     * protocol version of this head.
+     * Parses the already validated bytes in {@code head} into {@code target}, which may be this object. Parsing resets
+     * the HTTP/2 and HTTP/3 flags, so they are restored from this object afterwards.
      */
     private void parseInto(RequestHead target, byte[] head, int headLength) {
         boolean wasHttp2 = http2;
@@ -340,7 +350,9 @@ public final class RequestHead {
         pathEnd = at;
     }
 
-    /** The path of a valid head, as it will be forwarded unless a filter rewrites it. */
+    /**
+     * Returns the request path, which is forwarded in this form unless a filter rewrites it. The head must be valid.
+     */
     public RequestPath path() {
         if (path == null) {
             path = hasPath() ? RequestPath.of(text(pathStart, pathEnd)) : RequestPath.ROOT;
@@ -357,14 +369,14 @@ public final class RequestHead {
     }
 
     /**
-     * Replaces the path with its {@linkplain RequestPath#normalised normalised form}, which is then also forwarded.
+     * Replaces the path with its {@linkplain RequestPath#normalised normalised form}, which the application then
+     * receives.
      *
-     * <p>The path of a signed S3 request is left unchanged, because normalising would break the signature. This
-     * exception does not apply if an application {@linkplain RequestPath#mayLoseSegments() might drop segments} from
-     * the path.
+     * <p>A signed S3 request keeps its path, because a change would break the signature. Faking a signature gains an
+     * attacker nothing, because routes and filters still check every interpretation of the path.
      *
-     * <p>Faking a signature gains an attacker nothing, because routes and filters still check every possible
-     * interpretation of the path.
+     * <p>A path that {@linkplain RequestPath#mayLoseSegments() might lose segments}, such as {@code /a/../b}, is
+     * normalised even if the request is signed.
      */
     public void normalisePath() {
         RequestPath sent = path();
@@ -423,7 +435,10 @@ public final class RequestHead {
         return true;
     }
 
-    /** Whether the body has no announced length, so that HTTP/1.1 needs chunks. */
+    /**
+     * Returns whether the request has a body of unknown length. Forwarding such a body over HTTP/1.1 requires chunked
+     * encoding.
+     */
     public boolean unknownLength() {
         return lines.chunked || (http2 && !endsStream && lines.contentLength == HeaderLines.NO_LENGTH);
     }

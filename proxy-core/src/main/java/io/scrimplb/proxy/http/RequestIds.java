@@ -44,7 +44,10 @@ public final class RequestIds {
         hex(SplitMix.mix(state), into, offset + 16);
     }
 
-    /** Whether a client's id may be forwarded and logged. Allows letters, digits and {@code . _ : + / = @ -}. */
+    /**
+     * Returns whether a request ID supplied by a client is safe to forward and log. It may contain only letters, digits
+     * and {@code . _ : + / = @ -}.
+     */
     public static boolean acceptable(byte[] value, int offset, int length) {
         if (length < 1 || length > MAX_FOREIGN_LENGTH) {
             return false;

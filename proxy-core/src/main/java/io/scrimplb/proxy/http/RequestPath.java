@@ -61,15 +61,16 @@ public final class RequestPath {
     private static final int MAX_WORK = 32 * 1024;
 
     /**
-     * The fixed cost of processing one interpretation of a path, measured in scans of its bytes. It covers shortening
-     * the path, selecting transformations, finding aliases and matching rules. Each transformation that is applied
-     * costs one more scan.
+     * Roughly how many times each interpretation of a path is scanned, for the purpose of limiting the work per
+     * request. The scans shorten the path, select transformations, find aliases and match rules. Each transformation
+     * that is applied adds one more scan.
      */
     private static final int PASSES_PER_READING = 3;
 
     /**
-     * Maximum path length for which all interpretations are computed, because a longer path would exceed {@link
-     * #MAX_WORK}. Parts of the path that cannot affect any route or filter do not count towards the length.
+     * Maximum length of a path that is analysed for ambiguity. A longer path is treated as ambiguous, because analysing
+     * it would exceed {@link #MAX_WORK}. The length is measured after dropping the parts that no route or filter looks
+     * at.
      */
     private static final int MAX_READING_BYTES = MAX_WORK / 16;
 
@@ -90,8 +91,8 @@ public final class RequestPath {
     }
 
     /**
-     * Maximum length of the unambiguous prefix that {@link #beginning} returns. That prefix only serves to rule out
-     * configured paths quickly, so it is safe to cut it short.
+     * Maximum length of the prefix that {@link #beginning} returns. The prefix is only an optimization for skipping
+     * routes and filters that cannot match, so a shorter prefix is still correct.
      */
     private static final int MAX_BEGINNING_BYTES = 256;
 
@@ -100,11 +101,11 @@ public final class RequestPath {
     /**
      * A transformation that some applications apply to a path, such as decoding it.
      *
-     * <p>The list of transformations is kept in this class so that it is not loaded while all paths are {@linkplain
-     * #isPlain(byte[], int, int) simple}.
+     * <p>The lists of transformations are nested in this record so that they are created lazily. {@linkplain
+     * #isPlain(byte[], int, int) Simple} paths never need them.
      *
-     * @param triggers the characters that the transformation acts on; it is skipped if the path has none. A slash or
-     *     dot counts only directly after a slash
+     * @param triggers the transformation is tried only if the path contains one of these characters. A slash stands for
+     *     {@code //}, and a dot for {@code /.}
      * @param edit transforms the bytes of a path in place, and returns the new length
      */
     private record Step(String triggers, ToIntFunction<byte[]> edit) {
@@ -155,14 +156,14 @@ public final class RequestPath {
     private @Nullable List<Alias> aliases;
 
     /**
-     * How many leading bytes of the cached {@link #readings} and {@link #aliases} are accurate. To save work, only the
-     * start of a long path is analysed. The cache is recomputed if a caller needs more bytes.
+     * The prefix length, in bytes, for which the cached {@link #readings} and {@link #aliases} were computed. To save
+     * work, only the start of a long path is analysed. The analysis is repeated if a caller needs a longer prefix.
      */
     private int knownReach;
 
     /**
-     * Remembers a failed analysis: the first {@code failedReach} bytes of this path had too many interpretations. Later
-     * attempts to analyse at least as many bytes fail at once, without repeating the work.
+     * The shortest prefix length, in bytes, at which this path turned out to be too complex to analyse. Analysing a
+     * longer prefix would fail too, so it is not attempted.
      */
     private int failedReach = Integer.MAX_VALUE;
 
@@ -206,8 +207,9 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether the path in {@code bytes} may have {@linkplain #aliases aliases}. This is the case if a segment
-     * ends with a dot or names an NTFS stream, or if the path contains {@code /index.php/}. Allocates nothing.
+     * Returns whether an application might treat the path in {@code bytes} as an {@linkplain #aliases alias} of another
+     * path. There are three such cases: a segment with a trailing dot ({@code /admin.}), an NTFS stream ({@code
+     * /a::$DATA}), and a path that contains {@code /index.php/}. Allocates nothing.
      */
     public static boolean mayHaveAliases(byte[] bytes, int from, int to) {
         int size = FRONT_CONTROLLER.length();
@@ -262,7 +264,7 @@ public final class RequestPath {
         return null;
     }
 
-    /** The path as it is written in a request. */
+    /** Returns the path in its percent-encoded form, as it appears in a request. */
     public String text() {
         return text;
     }
@@ -295,9 +297,9 @@ public final class RequestPath {
     }
 
     /**
-     * Returns the path with all percent escapes and overlong UTF-8 sequences decoded, however deeply they are nested.
-     * No segment is removed, so the result contains every name and separator that any application could find in the
-     * path.
+     * Decodes the path repeatedly until no percent escape or overlong UTF-8 sequence is left. For example, {@code
+     * %252F} becomes {@code /}. No segment is removed, so the result shows every name and separator that any
+     * application could find in the path.
      */
     public String fullyDecoded() {
         String known = fullyDecoded;
@@ -319,8 +321,8 @@ public final class RequestPath {
             int end = 0;
             int limit = mayLoseSegments() ? 0 : Math.min(text.length(), MAX_BEGINNING_BYTES);
             for (int i = 0; i < limit && isCertain(i); i++) {
-                // Do not end the prefix with a dot or slash, because an application may remove those unless an ordinary
-                // character follows.
+                // Leave a trailing dot or slash out of the prefix, because some applications remove it. For example,
+                // Windows reads "/a." as "/a".
                 end = text.charAt(i) == '.' || text.charAt(i) == '/' ? end : i + 1;
             }
             known = text.substring(0, end);
@@ -330,8 +332,9 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether the unambiguous prefix of the path can be extended by the character at {@code index}. It cannot
-     * if an application might decode or remove that character.
+     * Returns whether all applications agree on the character at {@code index}, given that they agree on everything
+     * before it. This is false for a character that might be decoded or removed, such as a percent sign or a repeated
+     * slash.
      */
     private boolean isCertain(int index) {
         char c = text.charAt(index);
@@ -343,12 +346,12 @@ public final class RequestPath {
     }
 
     /**
-     * Returns how many leading bytes of this path must be checked for ambiguity before it is matched against the paths
-     * in {@code configured}.
+     * Returns how many leading bytes of this path must be checked for ambiguity before it is compared with the route or
+     * filter paths in {@code configured}.
      *
-     * <p>Ambiguity matters only for configured paths that start with this path's {@link #beginning unambiguous prefix},
-     * ignoring case. For example, no interpretation of {@code /docs/a%2Fb} can match {@code /admin}. The result is the
-     * length of the longest configured path that does start with the prefix, or 0 if there is none.
+     * <p>The result is the length of the longest configured path that starts with this path's {@link #beginning
+     * unambiguous prefix}, ignoring case, or 0 if there is none. Ambiguity cannot affect the other configured paths.
+     * For example, {@code /docs/a%2Fb} never matches {@code /admin}, however it is decoded.
      */
     public int reach(List<String> configured) {
         int reach = 0;
@@ -362,13 +365,15 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether any possible interpretation ("reading") of this path satisfies {@code test}. It also returns true
-     * if there are too many to check, so callers must treat true as a reason to refuse the request.
+     * Returns whether {@code test} accepts any of the ways in which an application might interpret this path. For
+     * example, {@code /a/..;/b} is also tested as {@code /b}.
      *
-     * <p>The interpretations may be incomplete after {@code reach} bytes. Pass the length of this path to test them in
-     * full, or 0 to test only {@link #decoded}.
+     * <p>The result is also true if there are too many interpretations to check. Write {@code test} so that true means
+     * that the request must be refused.
      *
-     * @param reach the number of leading bytes that {@code test} looks at, as computed by {@link #reach}
+     * @param reach the number of leading bytes that {@code test} looks at; see {@link #reach}. Later bytes may be
+     *     missing from the tested strings. Pass the length of this path to test whole paths, or 0 to test only {@link
+     *     #decoded}
      */
     public boolean anyReading(int reach, Predicate<String> test) {
         if (reach == 0) {
@@ -385,14 +390,12 @@ public final class RequestPath {
 
     /**
      * Returns other paths (aliases) that an application may treat as the same resource. For example, PHP frameworks
-     * serve {@code /index.php/admin} as {@code /admin}. Windows ignores NTFS stream names and dots at the end of a
-     * segment.
-     *
-     * <p>A filter that protects an alias also applies to this path.
+     * serve {@code /index.php/admin} as {@code /admin}, so an access filter for {@code /admin} must apply to both.
+     * Similarly, Windows ignores NTFS stream names and dots at the end of a segment.
      *
      * <p>Legitimate paths often have aliases, so an alias never selects a route or makes a path ambiguous.
      *
-     * @param reach as for {@link #anyReading}
+     * @param reach the number of leading bytes that the caller compares, as for {@link #anyReading}
      */
     public List<Alias> aliases(int reach) {
         List<String> all = reach == 0 ? List.of() : readings(reach);
@@ -462,8 +465,8 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether some application may find an NTFS stream type in this path. On Windows, {@code a.txt::$DATA} is
-     * another name for {@code a.txt}.
+     * Returns whether the decoded path might use the NTFS stream syntax, as in {@code a.txt::$DATA}. Windows treats
+     * that as another name for {@code a.txt}.
      */
     public boolean mayHaveStream() {
         Boolean known = mayHaveStream;
@@ -479,16 +482,17 @@ public final class RequestPath {
     }
 
     /**
-     * Returns all possible interpretations of this path, each accurate in at least its first {@code wanted} bytes.
-     * Returns an empty list if {@link #MAX_READINGS} or {@link #MAX_WORK} is exceeded.
+     * Returns every path that an application might take this path to mean. To save work, only the first {@code wanted}
+     * bytes of each result are guaranteed to be correct. Returns an empty list if the search exceeds {@link
+     * #MAX_READINGS} or {@link #MAX_WORK}.
      */
     private List<String> readings(int wanted) {
         List<String> known = readings;
         if (known != null && wanted <= knownReach) {
             return known;
         }
-        // Round the number of bytes up to a power of two, so that the cached result can be reused for rules of many
-        // different lengths.
+        // Analyse more bytes than requested, up to a power of two. The cached result can then be reused when another
+        // route or filter needs a slightly longer prefix.
         int reach = Math.min(Integer.highestOneBit(wanted | 8) * 2, text.length());
         if (reach >= failedReach) {
             return List.of();
@@ -510,8 +514,8 @@ public final class RequestPath {
         if (first.length() > MAX_READING_BYTES) {
             return List.of();
         }
-        // Configured paths are not percent-encoded, so start by decoding the escapes that cannot change the structure
-        // of the path.
+        // First decode escapes such as %20, because the results are compared with configured paths, which are not
+        // encoded. Escapes that can change the path's structure, such as %2F, are left to the loop below.
         List<String> found = new ArrayList<>();
         found.add(decode(first, b -> !isUnreserved(b) && b != '%' && !isSeparator(b)));
         int work = 0;
@@ -535,16 +539,16 @@ public final class RequestPath {
     }
 
     /**
-     * Shortens the path {@code reading} so that its interpretations are cheaper to find. Only their first {@code reach}
-     * bytes have to be right, so this method drops the end of the path and truncates long runs of {@linkplain
-     * #isOrdinary bytes without special meaning}.
+     * Shortens the path {@code reading} so that it is cheaper to analyse. Routes and filters compare only the first
+     * {@code reach} bytes, so this method can drop the end of the path and truncate long runs of {@linkplain
+     * #isOrdinary ordinary characters}.
      *
      * <p>A path that {@linkplain #mayLoseSegments() might lose segments} is returned unchanged, because its end could
      * move to the front, as in {@code /long/../admin}.
      */
     private String shorten(String reading, int reach) {
-        // Keep some extra bytes, because an alias may remove "/index.php", and because a comparison also looks at the
-        // byte after the configured path.
+        // Keep a margin beyond the compared bytes. PHP frameworks ignore "/index.php", which moves later bytes forward.
+        // Prefix matching also needs one more byte, to tell "/admin/" from "/admins".
         int enough = reach + FRONT_CONTROLLER.length();
         if (reading.length() <= enough || mayLoseSegments()) {
             return reading;
@@ -568,8 +572,8 @@ public final class RequestPath {
             plainLength = appendDecoded(plain, plainLength, path[i]);
             byte last = plain[plainLength - 1];
             boolean ordinary = isOrdinary(last) && plain[Math.max(0, plainLength - 2)] != '%';
-            // Track whether this byte is in a path parameter (";v=1") or an NTFS stream name, which an application may
-            // remove. Both end at the next unencoded slash at the latest.
+            // An application may strip a path parameter (";v=1") or an NTFS stream name, so their bytes do not count
+            // towards the length to keep. Assume that they extend to the next unencoded slash.
             removable = last == ';' || (mayHaveStream && last == ':') || (removable && path[i] != '/');
             lasting += ordinary && !removable ? 1 : 0;
             word = ordinary && plainLength > before ? word + 1 : 0;
@@ -579,12 +583,12 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether a byte in a path has no special meaning to any application. The byte may still be a digit of a
-     * percent escape.
+     * Returns whether {@code b} is a byte, such as a letter or digit, that no application treats specially in a path.
+     * This does not check whether the byte is part of a percent escape.
      */
     private static boolean isOrdinary(byte b) {
-        // A non-ASCII byte with none of the 0x0e bits set is not ordinary. It could begin or continue an overlong UTF-8
-        // encoding of an ASCII character such as "/".
+        // Overlong UTF-8 can disguise an ASCII character, such as 0xc0 0xaf for "/". The bytes that lead such a
+        // sequence (0xc0, 0xc1, 0xe0, 0xf0, 0x80, 0x81) all have the 0x0e bits clear, so treat those as special.
         return b < 0 ? (b & 0x0e) != 0 : !isPadding(b) && !isSeparator(b) && b != '%' && b != ':' && b != '$';
     }
 
@@ -638,7 +642,7 @@ public final class RequestPath {
         return c == 0 || isSeparator(c);
     }
 
-    /** Whether Windows ignores a character at the end of a name. */
+    /** Returns whether {@code c} is a dot or a blank, which Windows ignores at the end of a file name. */
     public static boolean isPadding(int c) {
         return c == '.' || isBlank(c);
     }
@@ -657,12 +661,15 @@ public final class RequestPath {
                 && (path.length() == directory.length() || path.charAt(directory.length()) == '/');
     }
 
-    /** Escapes all but slashes and unreserved characters (RFC 3986, 2.3). The result is also safe in HTML. */
+    /**
+     * Percent-encodes everything except slashes and unreserved characters (RFC 3986, 2.3). The result is also safe to
+     * embed in HTML.
+     */
     public static String encode(String bytes) {
         return encode(bytes, "/");
     }
 
-    /** Escapes all but unreserved characters and those in {@code kept}. */
+    /** Percent-encodes everything except unreserved characters and the characters in {@code kept}. */
     public static String encode(String bytes, String kept) {
         StringBuilder text = new StringBuilder(bytes.length());
         for (byte b : bytes.getBytes(ISO_8859_1)) {
@@ -675,7 +682,10 @@ public final class RequestPath {
         return text.toString();
     }
 
-    /** Decodes once. A percent sign without two hexadecimal digits stays as it is. */
+    /**
+     * Removes one level of percent-encoding. A percent sign that is not followed by two hexadecimal digits is left
+     * unchanged.
+     */
     public static String decode(String text) {
         return decode(text, b -> true);
     }
@@ -720,7 +730,7 @@ public final class RequestPath {
     private static int decodeFully(byte[] path) {
         int length = 0;
         for (byte b : path) {
-            // Most bytes do not complete an escape sequence, so use a fast path for them.
+            // Take the slow path only for a byte that could complete an overlong UTF-8 sequence or a percent escape.
             if (b < 0 || (length > 1 && path[length - 2] == '%')) {
                 length = appendDecoded(path, length, b);
             } else {
@@ -731,9 +741,9 @@ public final class RequestPath {
     }
 
     /**
-     * Appends {@code b} to the first {@code length} bytes of {@code path}, and returns the new length. If the byte
-     * completes a percent escape or an overlong UTF-8 sequence, that sequence is decoded in place. The decoded byte may
-     * in turn complete another sequence.
+     * Appends {@code b} to {@code path} at index {@code length}, and returns the new length. Any percent escape or
+     * overlong UTF-8 sequence that the byte completes is decoded at once, as often as necessary. For example, appending
+     * {@code F} to {@code /a%2} gives {@code /a/}.
      */
     private static int appendDecoded(byte[] path, int length, byte b) {
         int last = length;
@@ -760,8 +770,8 @@ public final class RequestPath {
     }
 
     /**
-     * Resolves {@code .} and {@code ..} as in RFC 3986, 5.2.4. The parent of the root is the root. Unless
-     * {@code mergesSlashes} is set, an empty segment counts as a directory.
+     * Resolves {@code .} and {@code ..} segments (RFC 3986, 5.2.4), never going above the root. For example, {@code
+     * /a//../b} becomes {@code /b} if {@code mergesSlashes} is set, and {@code /a/b} otherwise.
      */
     private static int removeDotSegments(byte[] path, boolean mergesSlashes) {
         int length = 0;
@@ -817,8 +827,8 @@ public final class RequestPath {
     }
 
     /**
-     * Turns {@code //server/share} into {@code /server/share/}. The trailing slash matters to rules that look at the
-     * end of the path.
+     * Turns {@code //server/share} into {@code /server/share/}, because Windows appends a slash to the root of a
+     * network share. That slash can change the outcome of a rule that matches the end of the path.
      */
     private static int completeShare(byte[] path) {
         int share = indexOf(path, '/', 2);

@@ -22,7 +22,7 @@ public final class ResponseHead {
     public int status;
     public int minorVersion;
 
-    /** Status code, space and reason, without the CRLF. */
+    /** Start index of the status code and reason phrase, such as {@code 200 OK}. */
     public int statusStart;
 
     public int statusEnd;
@@ -39,7 +39,7 @@ public final class ResponseHead {
     /** Whether the head was converted from HTTP/2. The body then ends with the stream. Set after {@link #parse}. */
     public boolean http2;
 
-    /** Whether the HTTP/2 stream ended with the head. Set after {@link #parse}. */
+    /** Whether the HTTP/2 stream ended with the head, so that no body follows. Set after {@link #parse}. */
     public boolean endsStream;
 
     /**
@@ -130,10 +130,10 @@ public final class ResponseHead {
     }
 
     /**
-     * Whether to copy a header line for the client. Hop-by-hop lines (RFC 9110, 7.6.1) and those that the proxy writes itself are not
-     * copied.
+     * Returns whether the header at index {@code line} is copied to the client. Hop-by-hop headers (RFC 9110, 7.6.1)
+     * are not copied, and neither are headers that the proxy writes itself, such as {@code Content-Length}.
      *
-     * @param edits changes to the header; null for none
+     * @param edits the header edits, which may remove further headers; null if there are none
      */
     public boolean passes(int line, @Nullable HeaderEdits edits) {
         boolean passes = switch (lines.kind[line]) {
@@ -164,8 +164,8 @@ public final class ResponseHead {
     }
 
     /**
-     * Removes the framing information because the body will be transformed. Like an HTTP/2 body, the result has no
-     * known length or chunk framing, and may have trailers.
+     * Forgets the body's length and chunked encoding, which no longer apply when the body is transformed, for example
+     * by compression. The body is then treated as in HTTP/2: as a stream of unknown length that may have trailers.
      */
     public void dropFraming() {
         http2 |= lines.chunked;

@@ -33,10 +33,10 @@ final class ResponseRepair {
     private ResponseRepair() {}
 
     /**
-     * Repairs a head.
+     * Tries to repair a response head. The caller must parse the result again, because it may still be invalid.
      *
-     * @param length length with the empty line
-     * @return a head that may be valid; null if the meaning is ambiguous
+     * @param length the length of the head, including the final empty line
+     * @return the repaired head, or null if its meaning is ambiguous
      */
     static byte @Nullable [] repair(byte[] head, int length) {
         String text = new String(head, 0, length, ISO_8859_1);
@@ -72,7 +72,10 @@ final class ResponseRepair {
         return out.toString().getBytes(ISO_8859_1);
     }
 
-    /** Removes blanks before the colon (RFC 9112, 5.1), and replaces a list of equal lengths by one (RFC 9110, 8.6). */
+    /**
+     * Repairs one header line. Removes whitespace before the colon (RFC 9112, 5.1), and collapses a repeated length
+     * such as {@code Content-Length: 5, 5} to a single value (RFC 9110, 8.6).
+     */
     private static String field(String line) {
         String field = BLANKS_BEFORE_COLON.matcher(line).replaceFirst("$1:");
         Matcher lengths = LENGTHS.matcher(field);
@@ -84,9 +87,10 @@ final class ResponseRepair {
     }
 
     /**
-     * Appends a folded line to the line before (RFC 9112, 5.2).
+     * Joins a continuation line, which starts with whitespace, to the previous header in {@code out} (RFC 9112, 5.2).
      *
-     * @return false if the line has only blanks, which some programs take for the end of the head
+     * @return false if the line is only whitespace. Such a line is ambiguous, because some programs take it for the end
+     *     of the head
      */
     private static boolean unfold(String line, StringBuilder out) {
         int from = 0;

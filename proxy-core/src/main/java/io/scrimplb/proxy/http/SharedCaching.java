@@ -20,11 +20,11 @@ public final class SharedCaching {
     private SharedCaching() {}
 
     /**
-     * Tries to mark a response as private, so that the proxy can add a cookie without a shared cache storing it. This
-     * is needed even if the response has no caching headers (RFC 9111, 4.2.2).
+     * Tries to mark a response as private, so that the proxy can add a cookie without a shared cache storing it. Caches
+     * may store even a response that has no caching headers (RFC 9111, 4.2.2).
      *
-     * <p>A response that the application explicitly made cacheable is left unchanged. The exception is a response that
-     * also sets an application cookie, because it may start a session.
+     * <p>If the application explicitly allowed shared caching, that choice is normally respected. It is overridden if
+     * the application sets a cookie of its own, because the response may then start a session.
      *
      * @param edits the response edits so far, to which the new edit is added
      * @return whether the response is now private
@@ -52,8 +52,8 @@ public final class SharedCaching {
     }
 
     /**
-     * Returns whether the directives are meant for shared caches. {@code public, max-age=0} does not count, because
-     * frameworks send it with every file and caches gain little from it.
+     * Returns whether the application explicitly wants shared caches, such as CDNs, to store the response. {@code
+     * public, max-age=0} does not count, because frameworks send it with every file and caches gain little from it.
      */
     private static boolean isForSharedCaches(String control, boolean expiresLater) {
         return SHARED.matcher(control).find()

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Some programs merge trailers into the headers, so these fields could override headers that have already been checked.
  */
 public final class TrailerFields {
-    /** Largest trailer section. */
+    /** Maximum total size of a message's trailers. */
     public static final int MAX_BYTES = 8 * 1024;
 
     private static final int MAX_LINES = 50;
@@ -38,7 +38,10 @@ public final class TrailerFields {
             "warning",
             "www-authenticate");
 
-    /** See {@link HeaderField#isSpellingOf}. */
+    /**
+     * Matches characters that some applications confuse with a hyphen in a header name, as in {@code Set_Cookie}. See
+     * {@link HeaderField#isSpellingOf}.
+     */
     private static final Pattern SEPARATOR = Pattern.compile("[^a-z0-9-]");
 
     /** An empty trailer section. */
@@ -47,6 +50,8 @@ public final class TrailerFields {
     private TrailerFields() {}
 
     /**
+     * Validates a trailer section and removes the forbidden fields.
+     *
      * @param section the trailer lines and the empty line after them
      * @return the allowed lines, without the empty line
      */
@@ -74,8 +79,8 @@ public final class TrailerFields {
     }
 
     /**
-     * Removes two kinds of field from the trailers: the identity headers of a request, and any field that {@code edits}
-     * sets or removes.
+     * Removes each trailer field whose name is set or removed by {@code edits}. For a request, it also removes identity
+     * headers such as {@code Remote-User}.
      *
      * @param lines the trailer lines returned by {@link #allowed}
      * @param edits the header edits, or null

@@ -50,7 +50,10 @@ public final class BannedConnections {
                 && !(channel.hasAttr(FROM_PARENT) && client.equals(channel.remoteAddress()));
     }
 
-    /** Whether a new connection has to be closed. */
+    /**
+     * Returns whether a new connection must be closed because its client is banned. While a certificate challenge is
+     * pending, HTTP listeners let banned clients connect, so that a ban cannot lock out the certificate authority.
+     */
     static boolean refuses(Channel channel, ListenerHandle listener, ProxyContext context) {
         return isBanned(channel, context)
                 && !(context.bans().isValidating() && context.snapshot().http(listener) != null);

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches one client handshake and counts its result. Stays in the pipeline afterwards to handle what the engine reports: the
- * end of the connection, or a record that cannot be decrypted.
+ * Watches a client's TLS handshake and counts its result. The handler then stays in the pipeline, to close the
+ * connection when the client ends the TLS session or sends a record that cannot be decrypted.
  */
 final class ClientHandshake extends SweepableHandler {
 
@@ -117,7 +117,7 @@ final class ClientHandshake extends SweepableHandler {
             resources.loop().memory().charge(shown.memoryBytes());
         }
         TlsSession session = new TlsSession(version, protocol == null ? "" : protocol, shown);
-        // A client that offers no protocol speaks HTTP/1.1.
+        // Use HTTP/2 only if it was negotiated through ALPN. A client without ALPN speaks HTTP/1.1.
         ChannelHandler speaking = session.protocol().equals(ApplicationProtocolNames.HTTP_2)
                 ? H2ClientConnection.agreed(resources.h2(), listener, session)
                 : new H1ClientConnection(resources.h1(), listener, session);

@@ -31,12 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a client's ClientHello, selects the certificate and installs the TLS engine. A listener without certificates
- * responds with unrecognized_name.
+ * Reads a client's ClientHello, selects the certificate and installs the TLS engine. If there is no certificate, the
+ * client gets an unrecognized_name alert.
  *
- * <p>Requests are served even if the selected certificate does not cover their host, and a client may use one
- * connection for all names in a certificate (RFC 9113, 9.1.1). The exceptions are hosts that use passthrough or require
- * a client certificate. For those, the client receives a 421 and opens a new connection.
+ * <p>The selected certificate does not restrict which hosts the client may then request, so one connection can serve
+ * several hosts (RFC 9113, 9.1.1). Only a host that uses TLS passthrough or client certificates needs its own
+ * connection. On any other connection, requests for that host get a 421, which makes the client reconnect.
  */
 final class ClientHelloHandler extends SweepableHandler {
     private static final Logger log = LoggerFactory.getLogger(ClientHelloHandler.class);
@@ -280,7 +280,10 @@ final class ClientHelloHandler extends SweepableHandler {
         }
     }
 
-    /** Closes the connection if it has sent nothing. A handshake in progress is allowed to finish. */
+    /**
+     * While the listener is draining, closes the connection if the client has sent nothing within the grace period. A
+     * handshake in progress is allowed to finish.
+     */
     @Override
     public void drain() {
         if (gathered == null

@@ -14,9 +14,10 @@ public final class ClientLimit {
     private final ConnectionsByClient byClient = new ConnectionsByClient();
 
     /**
-     * Counts a connection until it closes. Returns false if the limit is reached.
+     * Counts {@code channel} against the total connection limit until it closes. Returns false, without counting it, if
+     * the limit has been reached.
      *
-     * @param limit number of connections that may be open
+     * @param limit the maximum number of connections across all listeners
      */
     boolean enter(Channel channel, int limit, Loop loop, ListenerHandle listener) {
         if (open.incrementAndGet() > limit) {
@@ -34,9 +35,10 @@ public final class ClientLimit {
     }
 
     /**
-     * Counts a connection for its client until it closes. Returns false if the client has too many.
+     * Counts {@code channel} against the connection limit of the client at {@code address} until it closes. Returns
+     * false, without counting it, if the client has reached the limit.
      *
-     * @param limit number of connections that the client may have
+     * @param limit the maximum number of connections per client
      */
     boolean admit(Channel channel, InetAddress address, int limit) {
         long client = ClientAddresses.network(address);

@@ -78,13 +78,14 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             pipeline.addLast(new ProxyHeaderReader(resources.loop(), resources.context(), clients, listener, wait));
         }
         if (http && snapshot.tls(listener)) {
-            // Reads the ClientHello, then replaces itself by the handlers for TLS and HTTP.
+            // This handler reads the ClientHello, and then replaces itself with the TLS and HTTP handlers.
             pipeline.addLast(new ClientHelloHandler(resources, listener));
         } else if (http) {
             // Reads and answers requests. This handler removes itself after a protocol upgrade.
             pipeline.addLast(new H1ClientConnection(resources.h1(), listener, null));
         } else {
-            // Finds an endpoint, then starts a relay. Until then nothing but a PROXY header is read.
+            // For raw TCP, the session connects to an endpoint and then relays the bytes. Until it is connected, read
+            // from the client only if a PROXY header is expected.
             TcpSession.prepare(channel);
             if (wait == ProxyHeaderReader.Wait.FOR_A_WHILE) {
                 resources.loop().share(channel);
@@ -117,7 +118,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
         channel.close();
     }
 
-    /** How to wait for the PROXY header of a trusted peer. */
+    /** Decides how long a new connection from a trusted peer waits for an optional PROXY header. */
     private ProxyHeaderReader.Wait waitForHeader(Snapshot snapshot) {
         if (http) {
             return ProxyHeaderReader.Wait.FOR_THE_CLIENT;

@@ -59,7 +59,10 @@ public final class Listeners {
         }
     }
 
-    /** Time for clients to complete their TCP handshake before a port is closed: one round trip. */
+    /**
+     * How long to wait before closing a port, so that TCP handshakes in progress can finish. This allows for one round
+     * trip.
+     */
     private static final long HANDSHAKE_NANOS = 200_000_000L;
 
     /** The suffix added to a TLS listener's name to form the name of its UDP port. */
@@ -71,10 +74,10 @@ public final class Listeners {
     private final ClientLimit clients;
     private final Map<String, Bound> bound = new HashMap<>();
 
-    /** The open listeners for parents, by port. */
+    /** The open listeners that are reserved for parent load balancers, by port. */
     private final Map<Integer, Bound> forParents = new ConcurrentHashMap<>();
 
-    /** Null until there is a UDP listener. */
+    /** The limits on UDP flows, shared by all UDP listeners. Null until the first one opens. */
     private @Nullable FlowBudget flows;
 
     private int udpPorts;
@@ -88,10 +91,10 @@ public final class Listeners {
     private InheritedSockets inherited = InheritedSockets.none();
     /** Whether accepting is paused until the routes are known. */
     private boolean paused;
-    /** Whether accepting is paused because another process is serving the clients. */
+    /** Whether this process has inherited its sockets and is still leaving new connections to the previous process. */
     private boolean held;
 
-    /** Whether another process is reading the UDP ports. */
+    /** Whether reading from the UDP ports is paused because another process is reading them during a handover. */
     private boolean datagramsHeld;
 
     public Listeners(EventLoops loops, ProxyContext context, ClientLimit clients) {
@@ -109,9 +112,9 @@ public final class Listeners {
     }
 
     /**
-     * Opens a listener. If another listener with the same name is open, it is closed afterwards.
+     * Opens a listener. If it replaces a listener with the same name, the old one is closed once the new one is open.
      *
-     * @return the problem if the address cannot be bound; else null
+     * @return null on success, or the problem if the address cannot be bound
      */
     public @Nullable SpecProblem open(ListenerSpec spec, ListenerHandle handle) {
         BoundPort sockets;
@@ -217,7 +220,8 @@ public final class Listeners {
     }
 
     /**
-     * Stops reading the UDP ports shared with another process, and returns the state that it needs to take them over.
+     * Hands the UDP ports in {@code served} over to another process. Stops reading them, and returns the state that the
+     * other process needs to continue serving their clients.
      */
     public Map<InetSocketAddress, DatagramState> handOver(Set<ListenAddress> served) {
         datagramsHeld = true;
@@ -241,16 +245,16 @@ public final class Listeners {
         });
         unused.values().forEach(DatagramState::discard);
         datagramsHeld = false;
-        // Resume only the UDP listeners. During a handover to a new process, pending TCP connections must stay queued
-        // for that process.
+        // Resume only the UDP listeners. The TCP sockets may be in the middle of a handover to a new process, and their
+        // queued connections must be left for that process to accept.
         if (accepting()) {
             all().filter(open -> open.address().udp()).forEach(open -> open.sockets.accept());
         }
     }
 
     /**
-     * Sets the inherited sockets, which listeners reuse instead of binding. This process accepts no connections until
-     * {@link #acceptInherited} is called.
+     * Supplies the sockets inherited from the previous process. Listeners reuse them instead of binding their ports
+     * again. No connections are accepted until {@link #acceptInherited} is called.
      */
     public void inherit(InheritedSockets sockets) {
         inherited = sockets;
@@ -258,7 +262,10 @@ public final class Listeners {
         datagramsHeld = true;
     }
 
-    /** Starts accepting connections alongside the other process, unless accepting is {@linkplain #pause paused}. */
+    /**
+     * Starts accepting connections on the sockets inherited from the previous process, which may still be accepting
+     * too. If the listeners are {@linkplain #pause paused}, this takes effect when they resume.
+     */
     public void acceptInherited() {
         held = false;
         acceptIfAllowed();
@@ -295,15 +302,18 @@ public final class Listeners {
         }
     }
 
-    /** Returns a function that creates the first handler of a listener's connection, for the loop that serves it. */
+    /**
+     * Returns a factory for the handler that sets up a listener's new connections. The factory takes the event loop
+     * that will serve the connection.
+     */
     public Function<Loop, ChannelHandler> connections(ListenerSpec spec, ListenerHandle handle) {
         boolean http = spec instanceof HttpListenerSpec;
         return loop -> new ConnectionInitializer(resources.get(loop.index()), clients, handle, http, false);
     }
 
     /**
-     * Returns the local destination for a target that a parent requests through its tunnel. Only listeners for parents
-     * are reachable. May be called from any thread.
+     * Finds the local listener that a parent load balancer wants to reach through its tunnel. Only listeners reserved
+     * for parents can be reached in this way. May be called from any thread.
      */
     public Destination fromParent(TunnelTarget target) {
         Bound open = forParents.get(target.port());
@@ -327,7 +337,7 @@ public final class Listeners {
         return spec instanceof UdpListenerSpec ? "udp" : "tcp";
     }
 
-    /** Stops accepting at these listeners and closes each of their connections as soon as nothing is in flight. */
+    /** Closes the named listeners. Their existing connections are closed once they have finished their current work. */
     public void close(Collection<String> names) {
         List<Bound> gone = new ArrayList<>();
         for (String name : names) {
@@ -341,14 +351,14 @@ public final class Listeners {
         }
     }
 
-    /** Stops accepting everywhere and closes each connection as soon as nothing is in flight. */
+    /** Closes all listeners. Existing connections are closed once they have finished their current work. */
     public void drain() {
         List<Bound> all = List.copyOf(bound.values());
         bound.clear();
         retire(all);
     }
 
-    /** Stops accepting everywhere immediately. */
+    /** Closes all listening sockets at once, without waiting for TCP handshakes in progress. */
     public void abort() {
         bound.values().forEach(this::closeSockets);
         bound.clear();

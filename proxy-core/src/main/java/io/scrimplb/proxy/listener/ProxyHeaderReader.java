@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * forward a forged X-Forwarded-For, so the risk is not new.
  */
 final class ProxyHeaderReader extends SweepableHandler {
-    /** How long to wait for the header, which determines how a silent client is handled. */
+    /** How long to wait for a PROXY header on a connection that has not sent anything yet. */
     enum Wait {
         /**
-         * Wait for the first bytes, because the client speaks first in this protocol. A silent client is closed after
-         * the idle timeout.
+         * Wait until the first bytes arrive, and close the connection if none do within the idle timeout. This is for
+         * HTTP and TLS, where the client always speaks first.
          */
         FOR_THE_CLIENT,
         /**
@@ -39,13 +39,16 @@ final class ProxyHeaderReader extends SweepableHandler {
          */
         FOR_A_WHILE,
         /**
-         * Start the session immediately and check the first bytes when they arrive. The header is only needed for
-         * logging.
+         * Do not wait. Start the TCP session at once, and look for a header when the first bytes arrive. This is for
+         * sessions that need the client's address only for logging.
          */
         NOT
     }
 
-    /** The PROXY protocol specification, section 2, asks for "at least 3 seconds to cover a TCP retransmit". */
+    /**
+     * How long a TCP session waits for a PROXY header before it starts without one. Section 2 of the PROXY protocol
+     * specification asks for "at least 3 seconds to cover a TCP retransmit".
+     */
     private static final long SILENCE_NANOS = 3_000_000_000L;
 
     private final Loop loop;
@@ -125,7 +128,10 @@ final class ProxyHeaderReader extends SweepableHandler {
         }
     }
 
-    /** Starts the other handlers and passes on the client's bytes. */
+    /**
+     * Hands the connection over to the next handlers, together with any received bytes that were not part of a PROXY
+     * header.
+     */
     private void begin(ChannelHandlerContext context, @Nullable ByteBuf bytes) {
         done = true;
         loop.removeFromSweep(this);
@@ -184,7 +190,10 @@ final class ProxyHeaderReader extends SweepableHandler {
         }
     }
 
-    /** Closes without an answer: a peer that sends a malformed header would not understand it. */
+    /**
+     * Counts the error and closes the connection. No response is sent, because a peer that sends a malformed PROXY
+     * header would not understand one.
+     */
     private void refuse(ChannelHandlerContext context, ErrorCause cause) {
         done = true;
         loop.removeFromSweep(this);

@@ -47,7 +47,10 @@ public sealed interface BalancePolicy {
         }
     }
 
-    /** Selects endpoints in turn, unless a second, random endpoint is clearly faster or less loaded. */
+    /**
+     * The "power of two choices" policy. It compares the next endpoint in round-robin order with a random one, and
+     * picks the random one only if it is clearly faster or less loaded.
+     */
     record TwoChoices() implements BalancePolicy {
         @Override
         public String name() {
@@ -91,7 +94,8 @@ public sealed interface BalancePolicy {
     /**
      * Selects the endpoint whose free CPU and memory best fit the request.
      *
-     * @param costs the request costs; the first match is used, or {@link RequestCost#DEFAULT} if none matches
+     * @param costs estimates of the CPU and memory that different requests need. A request uses the first entry that
+     *     matches it, or else {@link RequestCost#DEFAULT}
      */
     record DominantResource(List<RequestCost> costs) implements BalancePolicy {
         public DominantResource {

@@ -32,7 +32,10 @@ public final class CertificateValidator {
 
     private CertificateValidator() {}
 
-    /** Returns why a certificate cannot be used, or null if it can. Takes as long as creating a signature. */
+    /**
+     * Returns why a certificate cannot be used, or null if it can. This is relatively slow, because it makes a test
+     * signature to check that the private key matches.
+     */
     public static @Nullable String fault(CertificateSpec certificate) {
         if (certificate.chain().isEmpty()) {
             return "the chain is empty";
@@ -103,9 +106,9 @@ public final class CertificateValidator {
     }
 
     /**
-     * Whether a certificate names an IP address.
+     * Returns whether a certificate lists the IP address among its subject alternative names.
      *
-     * @param address as text, IPv6 in brackets
+     * @param address the address as text, in brackets if it is IPv6
      */
     public static boolean isForAddress(X509Certificate leaf, String address) {
         try {
@@ -139,7 +142,10 @@ public final class CertificateValidator {
         return name.length() <= MAX_NAME_LENGTH && NAME.matcher(name).matches();
     }
 
-    /** Returns why a host cannot have a challenge, or null if it can. */
+    /**
+     * Validates the host name of a TLS-ALPN challenge, which must not be a wildcard. Returns an error message, or null
+     * if the name is valid.
+     */
     public static @Nullable String challengeFault(String host) {
         return !isName(host) || host.startsWith("*") ? "the host is not a valid host name" : null;
     }

@@ -2,14 +2,17 @@ package io.scrimplb.proxy.spec;
 
 import java.util.Locale;
 
-/** A challenge of a certificate authority (RFC 8555). It is answered as long as it is in the spec. */
+/**
+ * An ACME challenge (RFC 8555), with which a certificate authority verifies control of a domain. The proxy answers the
+ * challenge for as long as it is in the spec.
+ */
 public sealed interface ChallengeSpec {
     /**
-     * Answered at {@code /.well-known/acme-challenge/<token>} of every HTTP listener, for any host, before routes and redirects
-     * (RFC 8555, 8.3).
+     * An HTTP-01 challenge (RFC 8555, 8.3). Every HTTP listener serves it at {@code
+     * /.well-known/acme-challenge/<token>} for any host, taking precedence over routes and redirects.
      *
-     * @param token letters, digits, {@code -} and {@code _}
-     * @param content body of the answer
+     * @param token consists of letters, digits, {@code -} and {@code _}
+     * @param content the response body
      */
     record Http(String token, String content) implements ChallengeSpec {}
 

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.spec;
 
 /**
- * Describes the child load balancer behind an endpoint.
+ * Describes an endpoint that is itself a load balancer (a child), and forwards requests to endpoints of its own.
  *
  * @param endpoints the number of endpoints behind the child, at least 1; {@link QueueSpec#maxInFlight} is multiplied by
  *     this number

@@ -33,8 +33,8 @@ public record ClientCertificateSpec(List<X509Certificate> authorities) implement
     }
 
     /**
-     * Returns true, so that a connection relayed without parsing, such as raw TCP, cannot bypass this filter. The proxy
-     * sees no client certificate on such a connection, so the filter always rejects it.
+     * Returns true, so that this filter also applies to raw TCP and other connections that are relayed without parsing.
+     * The proxy cannot see a client certificate on those, so it rejects them rather than letting them bypass the check.
      */
     @Override
     public boolean judgesConnections() {

@@ -11,7 +11,7 @@ public record CompressSpec(boolean on, String tenant) implements FilterSpec {
     public static final CompressSpec ON = new CompressSpec(true, "");
     public static final CompressSpec OFF = new CompressSpec(false, "");
 
-    /** Returns a copy that uses the given tenant's budget. */
+    /** Returns a copy that charges the memory and CPU time for compression to the given tenant. */
     public CompressSpec of(String otherTenant) {
         return new CompressSpec(on, otherTenant);
     }

@@ -27,11 +27,11 @@ public record ConditionalSpec(Condition when, List<Condition> unless, FilterSpec
     }
 
     /**
-     * Returns {@code ACCESS} if the wrapped filter replaces request headers, and otherwise the wrapped filter's own
-     * protection.
+     * Treats a conditional filter that replaces request headers as access control. Any other filter keeps its own level
+     * of protection.
      *
-     * <p>An application may trust a header because the proxy replaces it. A client that evaded the conditions could
-     * forge that header, so they must be enforced as strictly as access control.
+     * <p>An application may trust a header because the proxy overwrites it. A client that evaded the conditions could
+     * forge that header, so the conditions must be matched as strictly as those of an access rule.
      */
     @Override
     public Protection protection() {

@@ -4,10 +4,10 @@ package io.scrimplb.proxy.spec;
 public enum EndpointProtocol {
     /** HTTP/1.1 in clear text. */
     HTTP,
-    /** HTTP over TLS: version 2 if the endpoint agrees by ALPN, else 1.1. */
+    /** HTTP over TLS. The proxy uses HTTP/2 if the endpoint selects it through ALPN, and HTTP/1.1 otherwise. */
     HTTPS,
     /** HTTP/2 in clear text with prior knowledge (RFC 9113, 3.3). */
     H2C,
-    /** Unmodified bytes, for TCP and UDP listeners and passthroughs. */
+    /** The proxy relays bytes without parsing them. Used for TCP, UDP and TLS passthrough. */
     RAW
 }

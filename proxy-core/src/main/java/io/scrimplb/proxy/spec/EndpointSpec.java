@@ -36,8 +36,8 @@ public record EndpointSpec(
     public static final String STATIC_MEMBER = "static";
 
     /**
-     * The name of a placeholder endpoint for a deliberately stopped application. No request is ever sent to an endpoint
-     * with this name, whatever its member reports.
+     * The endpoint name that marks a placeholder for an application that was stopped on purpose. The proxy never sends
+     * a request to such an endpoint, even if it is reported as ready.
      */
     public static final String STOPPED = "[stopped]";
 
@@ -67,7 +67,7 @@ public record EndpointSpec(
         this(member, address, weight, suspected, leaving, state, version, Optional.empty(), Optional.empty());
     }
 
-    /** An endpoint at a fixed address, with the weight 100. */
+    /** Creates a statically configured endpoint with a weight of 100. */
     public EndpointSpec(InetSocketAddress address) {
         this(STATIC_MEMBER, address, 100, false);
     }

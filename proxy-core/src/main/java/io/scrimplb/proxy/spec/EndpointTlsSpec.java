@@ -13,7 +13,9 @@ import java.util.Optional;
  * @param insecure whether to accept any certificate, which lets an attacker on the network read and modify the traffic
  */
 public record EndpointTlsSpec(List<X509Certificate> authorities, Optional<String> serverName, boolean insecure) {
-    /** Verifies the endpoint's IP address with the JDK's authorities. */
+    /**
+     * Requires a certificate that is valid for the endpoint's IP address and signed by a CA in the JDK's trust store.
+     */
     public static final EndpointTlsSpec DEFAULT = new EndpointTlsSpec(List.of(), Optional.empty(), false);
 
     public EndpointTlsSpec {

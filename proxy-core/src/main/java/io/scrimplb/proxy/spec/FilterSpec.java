@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * The configuration of a filter on a route. It must be a record from this package, a {@code RequestFilter} or a {@code
- * Responder}. A filter keeps its state across a swap if its spec is unchanged.
+ * The configuration of a filter, which acts on a request before it reaches the application. An implementation must be a
+ * record from this package, a {@code RequestFilter} or a {@code Responder}. When the proxy is reconfigured, a filter
+ * whose spec is unchanged keeps its state.
  */
 public interface FilterSpec {
     /** The kind of protection that a filter gives its application. */
@@ -34,12 +35,18 @@ public interface FilterSpec {
         return false;
     }
 
-    /** The filter without its {@linkplain ConditionalSpec conditions}. */
+    /**
+     * Returns the wrapped filter if this is a {@linkplain ConditionalSpec conditional filter}, and otherwise this
+     * filter itself.
+     */
     default FilterSpec unconditional() {
         return this;
     }
 
-    /** Replaces the {@link #unconditional} filter, and keeps the conditions. */
+    /**
+     * Returns the result of applying {@code change} to this filter. For a conditional filter, {@code change} is applied
+     * to the wrapped filter, and the conditions are kept.
+     */
     default FilterSpec map(UnaryOperator<FilterSpec> change) {
         return change.apply(this);
     }

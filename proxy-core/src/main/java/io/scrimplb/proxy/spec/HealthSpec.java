@@ -28,11 +28,11 @@ public record HealthSpec(
         ALWAYS,
 
         /**
-         * A request may reuse a plaintext connection only if the request is safe to retry. All other requests open a
-         * new connection.
+         * Only requests that are safe to retry may reuse a plaintext connection. All others open a new one.
          *
-         * <p>This helps when an endpoint stops abruptly. On a reused connection, the proxy cannot tell whether the
-         * request was processed. A new connection is simply refused, so the request can safely go to another endpoint.
+         * <p>This avoids errors when an endpoint stops abruptly. If a reused connection breaks, the proxy cannot tell
+         * whether the request was processed, so it cannot resend a POST. A new connection would be refused before
+         * anything is sent, so the POST can go to another endpoint.
          */
         IF_REPEATABLE,
 
@@ -42,7 +42,10 @@ public record HealthSpec(
         NEVER
     }
 
-    /** No health checks, ejection of up to half of the endpoints, and a slow start of 30 seconds. */
+    /**
+     * The default settings. There are no health checks, up to half of the endpoints may be taken out of use after
+     * failures, and traffic to a new endpoint ramps up over 30 seconds.
+     */
     public static final HealthSpec DEFAULT = new HealthSpec(Optional.empty(), 50, Duration.ofSeconds(30));
 
     /** Creates a spec that uses the proxy's timeouts. */
@@ -55,7 +58,7 @@ public record HealthSpec(
         this(check, maxEjectedPercent, slowStart, retryTimeout, site, EndpointTimeouts.NONE, Reuse.ALWAYS);
     }
 
-    /** Creates a spec with no retry timeout and an unknown site. */
+    /** Creates a spec with no retry timeout, for an application whose public address is unknown. */
     public HealthSpec(Optional<HealthCheckSpec> check, int maxEjectedPercent, Duration slowStart) {
         this(check, maxEjectedPercent, slowStart, Optional.empty(), SiteSpec.UNKNOWN);
     }

@@ -16,12 +16,12 @@ public record HttpListenerSpec(
         String name, InetSocketAddress address, boolean tls, OptionalInt redirectPort, Optional<String> forParents)
         implements ListenerSpec {
 
-    /** A listener for clients. */
+    /** Creates a listener for ordinary clients, as opposed to parent load balancers. */
     public HttpListenerSpec(String name, InetSocketAddress address, boolean tls, OptionalInt redirectPort) {
         this(name, address, tls, redirectPort, Optional.empty());
     }
 
-    /** A listener in clear text. */
+    /** Creates a plain HTTP listener, without TLS or a redirect to HTTPS. */
     public HttpListenerSpec(String name, InetSocketAddress address) {
         this(name, address, false, OptionalInt.empty());
     }

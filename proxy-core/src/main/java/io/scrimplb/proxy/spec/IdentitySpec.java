@@ -14,7 +14,10 @@ import java.util.List;
  * @param proxies the CIDR ranges whose requests keep these headers
  */
 public record IdentitySpec(List<String> headers, List<String> proxies) {
-    /** Removes only the well-known identity headers. No proxy is allowed to supply them. */
+    /**
+     * Removes the well-known identity headers, such as {@code Remote-User}, from all incoming requests, even those from
+     * a trusted proxy.
+     */
     public static final IdentitySpec DEFAULT = new IdentitySpec(List.of(), List.of());
 
     public IdentitySpec {

@@ -11,12 +11,18 @@ public sealed interface ListenerSpec permits HttpListenerSpec, TcpListenerSpec, 
      */
     String name();
 
-    /** The address to bind. With port 0 the system chooses one, which the status shows. */
+    /**
+     * Returns the address to bind. If its port is 0, the operating system picks a free port, which then appears in the
+     * status.
+     */
     InetSocketAddress address();
 
     /**
-     * For a listener that only parent load balancers may use, returns the application version that it serves. Requests
-     * go to the endpoints with that {@link EndpointSpec#version}. Returns empty for a client-facing listener.
+     * Tells whether this listener is reserved for parent load balancers, which sit in front of this one and forward
+     * traffic to it. Such a listener serves a single application version.
+     *
+     * @return the {@link EndpointSpec#version} that the listener serves, or empty if the listener is for ordinary
+     *     clients
      */
     Optional<String> forParents();
 }

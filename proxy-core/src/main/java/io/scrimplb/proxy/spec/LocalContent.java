@@ -19,14 +19,15 @@ import org.jspecify.annotations.Nullable;
  */
 public record LocalContent(String id, List<String> substitutes, Optional<Rewrites> rewrites) {
     /**
-     * The header that controls substitute paths. A substitute is a path that an endpoint serves in place of the
-     * requested path, such as an index file.
+     * The header with which the proxy controls substitute paths. A substitute is a path that an endpoint serves in
+     * place of the requested one, such as {@code /docs/index.html} for {@code /docs/}. Access rules must cover that
+     * path too.
      *
-     * <p>To discover the substitutes for a request, the proxy sends the value {@link #QUESTION}. The endpoint replies
-     * with 204 and repeats this header for each percent-encoded substitute, or sends {@link #NO_SUBSTITUTE}. A child
-     * load balancer lists both its own rewritten path and its endpoint's substitutes.
+     * <p>To ask which substitutes a request would lead to, the proxy sends the value {@link #QUESTION}. The endpoint
+     * replies with 204 and one such header per percent-encoded substitute, or with {@link #NO_SUBSTITUTE}. A child load
+     * balancer lists both its own rewritten path and its endpoint's substitutes.
      *
-     * <p>To restrict the substitutes, the proxy sends the permitted paths, separated by spaces.
+     * <p>To limit which substitutes the endpoint may serve, the proxy sends the permitted paths, separated by spaces.
      */
     public static final String FILE_HEADER = "Scrimp-File";
 
@@ -34,9 +35,10 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
     public static final String NO_SUBSTITUTE = "none";
 
     /**
-     * The path prefix rewrites that a child load balancer and the levels below it apply for one application.
+     * Lists how an application's request paths may be rewritten after they leave this proxy, by a child load balancer
+     * or by further load balancers behind it.
      *
-     * @param complete false if there are further replacements that are not listed
+     * @param complete false if there are more rewrites than those listed
      */
     public record Rewrites(List<Replacement> replacements, boolean complete) {
         public Rewrites {
@@ -57,8 +59,8 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
     }
 
     /**
-     * Returns whether a request may be served from a path other than the requested path. Such an endpoint must honour
-     * {@link #FILE_HEADER}.
+     * Returns whether the endpoint may serve a different path than the one requested, because of an index file, a
+     * fallback file or a rewrite. Such an endpoint must honour {@link #FILE_HEADER}.
      */
     public boolean mayChangePath() {
         return !substitutes.isEmpty() || rewrites.isPresent();

@@ -8,13 +8,19 @@ import org.jspecify.annotations.Nullable;
  * another route and bypass this route's filters.
  */
 public final class PathPrefix {
-    /** Matches the start of a glob, regular expression, parameter or list. */
+    /**
+     * Finds syntax that suggests a pattern rather than a literal path, as in {@code /api*}, {@code /users/:id} or
+     * {@code /a,/b}.
+     */
     private static final Pattern PATTERN = Pattern.compile("\\.[*+]|[*^|{\\[<]|\\$$|(?<=/):|,/|\\((?=.*[*+?|])");
 
     /** Matches a regular expression anchor or nginx location modifier before the path. */
     private static final Pattern MODIFIER = Pattern.compile("^[~^=* ]+(?=/)");
 
-    /** Matches text that cannot occur in the normalised path that routing uses. */
+    /**
+     * Matches text such as {@code //} or {@code /../}. Request paths are normalised before routing, so a prefix that
+     * contains such text would never match.
+     */
     private static final Pattern NOT_NORMAL = Pattern.compile("//|/\\.\\.?(/|$)|[%?#;\\\\]");
 
     private PathPrefix() {}
@@ -36,7 +42,10 @@ public final class PathPrefix {
                 : null;
     }
 
-    /** Whether a path is written in the pattern syntax of another proxy. */
+    /**
+     * Returns whether a path looks like a glob, regular expression or similar pattern. Other proxies accept those, but
+     * this one supports only plain prefixes.
+     */
     public static boolean isPattern(String path) {
         return PATTERN.matcher(path).find() || MODIFIER.matcher(path).find();
     }

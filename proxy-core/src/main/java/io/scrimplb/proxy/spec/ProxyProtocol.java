@@ -3,8 +3,8 @@ package io.scrimplb.proxy.spec;
 /** Whether a connection to an endpoint begins with the client's address, in the format of HAProxy's PROXY protocol. */
 public enum ProxyProtocol {
     NONE,
-    /** One line of text. */
+    /** Version 1 of the PROXY protocol, whose header is a line of text. */
     V1,
-    /** The binary form. */
+    /** Version 2 of the PROXY protocol, whose header is binary. */
     V2
 }

@@ -32,7 +32,10 @@ public record ProxySpec(
         trustedProxies = List.copyOf(trustedProxies);
     }
 
-    /** A spec in which nobody may send the well-known identity headers. */
+    /**
+     * Creates a spec that removes the well-known identity headers, such as {@code Remote-User}, from all incoming
+     * requests.
+     */
     public ProxySpec(
             long revision,
             List<ListenerSpec> listeners,
@@ -57,7 +60,7 @@ public record ProxySpec(
         this(revision, listeners, routes, upstreams, TlsSpec.NONE, limits, timeouts, trustedProxies);
     }
 
-    /** A spec without TLS and trusted proxies, with default limits and timeouts. */
+    /** Creates a spec with default limits and timeouts, no TLS and no trusted proxies. */
     public static ProxySpec of(List<ListenerSpec> listeners, List<RouteSpec> routes, List<UpstreamSpec> upstreams) {
         return new ProxySpec(0, listeners, routes, upstreams, LimitSpec.defaults(), TimeoutSpec.defaults(), List.of());
     }

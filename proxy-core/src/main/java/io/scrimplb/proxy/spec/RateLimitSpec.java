@@ -16,17 +16,17 @@ import java.time.Duration;
  * @param tenant the tenant whose table is used, or empty for the main table
  */
 public record RateLimitSpec(int requests, Duration per, int burst, String header, String tenant) implements FilterSpec {
-    /** Creates a limit that uses the main table. */
+    /** Creates a limit that belongs to no tenant. */
     public RateLimitSpec(int requests, Duration per, int burst, String header) {
         this(requests, per, burst, header, "");
     }
 
-    /** Creates a per-address limit whose burst equals the requests per period. */
+    /** Creates a limit per client address. An idle client may send a whole period's requests at once. */
     public RateLimitSpec(int requests, Duration per) {
         this(requests, per, requests, "");
     }
 
-    /** Returns a copy that uses the given tenant's table. */
+    /** Returns a copy that belongs to the given tenant. Each tenant's clients are tracked in a separate table. */
     public RateLimitSpec of(String otherTenant) {
         return new RateLimitSpec(requests, per, burst, header, otherTenant);
     }

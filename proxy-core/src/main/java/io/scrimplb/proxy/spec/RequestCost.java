@@ -11,6 +11,6 @@ import java.util.Optional;
  * @param memoryBytes the memory, not negative
  */
 public record RequestCost(Optional<String> path, Optional<String> header, double cores, long memoryBytes) {
-    /** A tenth of a core and 8 MiB, for all requests. */
+    /** The cost assumed when none is configured for a request: a tenth of a CPU core and 8 MiB of memory. */
     public static final RequestCost DEFAULT = new RequestCost(Optional.empty(), Optional.empty(), 0.1, 8L << 20);
 }

@@ -18,7 +18,10 @@ public record RewriteSpec(List<String> prefixes, boolean whole, String path, Str
         prefixes = List.copyOf(prefixes);
     }
 
-    /** Returns this spec if it has prefixes, otherwise a copy with the given prefixes. */
+    /**
+     * Supplies default path prefixes to rewrite. Returns a copy that uses {@code ofRoutes}, or this spec if it already
+     * has prefixes of its own.
+     */
     public RewriteSpec orWith(List<String> ofRoutes) {
         return prefixes.isEmpty() ? new RewriteSpec(ofRoutes, whole, path, host) : this;
     }

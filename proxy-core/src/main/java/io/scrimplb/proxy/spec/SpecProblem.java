@@ -8,7 +8,7 @@ package io.scrimplb.proxy.spec;
  */
 public record SpecProblem(Kind kind, String name, String message, Reason reason) {
 
-    /** Why the part is not in use. */
+    /** Why the proxy could not use a part of the spec. */
     public enum Reason {
         INVALID,
         HTTP3_UNAVAILABLE,
@@ -19,21 +19,21 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
     }
     /** The kind of spec element that a problem concerns. */
     public enum Kind {
-        // These kinds are identified by their name in the spec.
+        // For these kinds, the problem carries the name that the element has in the spec.
         LISTENER("listener"),
         UPSTREAM("upstream"),
         CERTIFICATE("certificate"),
-        /** Identified by the upstream name. */
+        /** An invalid health check. The problem carries the name of its upstream. */
         HEALTH_CHECK("health check of"),
-        /** Identified by the challenge token. */
+        /** An ACME HTTP challenge. The problem's name is the challenge token. */
         HTTP_CHALLENGE("challenge"),
-        /** A TLS challenge, identified by its host name. */
+        /** An ACME TLS-ALPN challenge. The problem's name is the host being validated. */
         TLS_CHALLENGE("challenge for"),
-        // These kinds have no name in the spec, so a readable description is used.
+        // These elements have no name in the spec, so the problem's name describes them, for example by host and path.
         ENDPOINT("endpoint"),
         ROUTE("route"),
         PASSTHROUGH("passthrough of"),
-        // These kinds occur once per spec, so the name is empty.
+        // A spec has only one of each of these, so the problem's name is empty.
         LIMITS("limits"),
         TIMEOUTS("timeouts"),
         TRUSTED_PROXIES("trusted-proxies");
@@ -60,7 +60,7 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
         return reason != Reason.INVALID && reason != Reason.HTTP3_UNAVAILABLE;
     }
 
-    /** Returns whether this problem concerns the given part. */
+    /** Returns whether this problem is about the spec element with the given kind and name. */
     public boolean concerns(Kind partKind, String partName) {
         return kind == partKind && name.equals(partName);
     }

@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the parts of a spec. An invalid part is left out and reported, so that one bad application does not stop the others.
- * Each check looks at one part only (for routes: one host), so unchanged parts need not be checked again.
+ * Validates a spec part by part. An invalid part is left out and reported, so that one bad application does not stop
+ * the others. Each method covers a single part, such as one upstream or the routes of one host, so that callers can
+ * skip the parts that have not changed.
  */
 public final class SpecValidator {
     private static final int MAX_HOST_LENGTH = 255;
@@ -28,7 +29,7 @@ public final class SpecValidator {
     private static final int MAX_WEIGHT = 1000;
     private static final int MAX_MIN_RATE = 1_000_000;
 
-    /** Used in metrics for requests without an application. */
+    /** A name that no upstream may have, because metrics use it for requests that match no application. */
     private static final String RESERVED_NAME = "none";
 
     private SpecValidator() {}
@@ -195,10 +196,11 @@ public final class SpecValidator {
     }
 
     /**
-     * Returns the valid passthroughs of one host. They are written as routes with the path {@code /}.
+     * Returns the valid TLS passthroughs of one host. Each passthrough is represented as a route with the path {@code
+     * /}.
      *
-     * @param tlsListeners names of the valid HTTP listeners with TLS
-     * @param upstreams see {@link #routes}
+     * @param tlsListeners the names of the valid HTTP listeners that use TLS
+     * @param upstreams looks up an upstream's protocol by name, and returns null if there is no such upstream
      */
     public static List<RouteSpec> passthroughs(
             List<RouteSpec> passthroughs,
@@ -224,7 +226,10 @@ public final class SpecValidator {
         return kept;
     }
 
-    /** Whether a host is valid in a route. */
+    /**
+     * Returns whether the text is valid as a route's host: a lower-case name, a wildcard such as {@code *.example.com}
+     * or {@code *}, or an IP address (IPv6 in brackets).
+     */
     public static boolean isHost(String host) {
         if (host.length() > MAX_HOST_LENGTH) {
             return false;

@@ -26,7 +26,9 @@ public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, 
         groups = List.copyOf(groups);
     }
 
-    /** Creates a split for a proxy that has no peers. */
+    /**
+     * Creates a split for a standalone proxy, which fails over to a standby version without regard to other proxies.
+     */
     public SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin) {
         this(groups, key, pin, false);
     }
@@ -47,7 +49,10 @@ public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, 
         }
     }
 
-    /** Whether the endpoints of a version are kept from serving. */
+    /**
+     * Returns whether a version is excluded from regular traffic, because it is in a standby group or in no group at
+     * all. Always false if there are no groups.
+     */
     public boolean waits(String version) {
         return !groups.isEmpty()
                 && groups.stream().noneMatch(group -> !group.waits && group.versions.contains(version));

@@ -11,7 +11,7 @@ import java.util.Optional;
 public record TcpListenerSpec(String name, InetSocketAddress address, String upstream, Optional<String> forParents)
         implements ListenerSpec {
 
-    /** A listener for clients. */
+    /** Creates a listener for ordinary clients, as opposed to parent load balancers. */
     public TcpListenerSpec(String name, InetSocketAddress address, String upstream) {
         this(name, address, upstream, Optional.empty());
     }

@@ -19,31 +19,42 @@ import org.jspecify.annotations.Nullable;
 public final class TunnelAddress {
     private static final long PREFIX = 0x0100_0000_0000_0000L;
 
-    /** Mask for the number that identifies a host behind a backend. */
+    /** Mask for the address bits that say which host a backend should forward to, such as one of its containers. */
     private static final long HOST_BITS = 0x0000_ffff_ffff_ffffL;
 
     private TunnelAddress() {}
 
-    /** @param backend any number; it becomes the second half of the address */
+    /**
+     * Returns the synthetic IPv6 address of a backend.
+     *
+     * @param backend any number that identifies the backend; it becomes the low 64 bits of the address
+     */
     public static InetAddress of(long backend) {
         return of(backend, 0);
     }
 
     /**
-     * Returns the address of a host behind a backend.
+     * Returns the synthetic address of a host that a backend forwards to, such as one of its containers.
      *
-     * @param host the host number, of which the low 48 bits are used; 0 for the backend itself
+     * @param backend the backend's own synthetic address
+     * @param host the host's number, of which the low 48 bits are used; 0 for the backend itself
      */
     public static InetAddress behind(InetAddress backend, long host) {
         return of(ByteBuffer.wrap(backend.getAddress()).getLong(Long.BYTES), host);
     }
 
-    /** Given the address of a host behind a backend, returns the address of the backend itself. */
+    /**
+     * Returns the synthetic address of the backend whose tunnel leads to {@code address}. For a container's address,
+     * for example, this is the backend that forwards to the container.
+     */
     public static InetAddress backendOf(InetAddress address) {
         return behind(address, 0);
     }
 
-    /** Returns the host number in an address, or 0 for the backend itself. */
+    /**
+     * Extracts from a synthetic address the number of the host, such as a container, that the backend should forward
+     * to. Returns 0 if the address refers to the backend itself.
+     */
     public static long hostOf(InetAddress address) {
         return ByteBuffer.wrap(address.getAddress()).getLong() & HOST_BITS;
     }

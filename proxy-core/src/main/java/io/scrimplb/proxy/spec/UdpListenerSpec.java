@@ -10,7 +10,7 @@ import java.util.Optional;
  */
 public record UdpListenerSpec(String name, InetSocketAddress address, String upstream, Optional<String> forParents)
         implements ListenerSpec {
-    /** A listener for clients. */
+    /** Creates a listener for ordinary clients, as opposed to parent load balancers. */
     public UdpListenerSpec(String name, InetSocketAddress address, String upstream) {
         this(name, address, upstream, Optional.empty());
     }

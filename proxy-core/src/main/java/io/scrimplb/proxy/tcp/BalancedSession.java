@@ -4,7 +4,10 @@ import io.scrimplb.proxy.balance.RequestView;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
-/** The view of a TCP session for balancing policies, which contains only the client address. */
+/**
+ * Presents a TCP session as a request, so that balancing policies can choose an endpoint for it. It has a client
+ * address, but no headers, cookies or path.
+ */
 public record BalancedSession(InetAddress client) implements RequestView {
     @Override
     public @Nullable String header(String name) {

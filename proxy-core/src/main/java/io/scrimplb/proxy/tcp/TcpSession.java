@@ -47,8 +47,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     private static final Logger log = LoggerFactory.getLogger(TcpSession.class);
 
     /**
-     * The most bytes that an endpoint may send in a session that still counts as short. The client's request pacer
-     * treats a short, successful session like a completed HTTP response.
+     * A session counts as short if it sends the client at most this many bytes. The proxy delays a client that opens
+     * many sessions at once, but each short session that ends without an error lets a few more start immediately.
      */
     private static final int SHORT_SESSION_BYTES = 64 * 1024;
 
@@ -76,14 +76,17 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     /** The most recent connection attempt, or the connection in use. */
     private @Nullable ChannelFuture connecting;
 
-    /** Null until the session has begun. */
+    /**
+     * This session's handle in the request pacer, which delays clients that open many sessions at once. Null until the
+     * session has begun.
+     */
     private RequestPacer.@Nullable Ticket ticket;
 
     private boolean ended;
 
     /**
-     * Retries the upstream lookup. Non-null only while the routes have expired and the session is waiting for their
-     * renewal.
+     * The task that tries again to route this session. It is set only while the session is waiting because the proxy's
+     * routes may be out of date.
      */
     private @Nullable Runnable unrouted;
 
@@ -194,8 +197,10 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     }
 
     /**
-     * Connects to the next endpoint. Every call checks the client's access again, because a newer snapshot may have
-     * changed the filters while the session was queued.
+     * Connects to the next endpoint. The client's access is checked on every call, because the access rules may have
+     * changed while the session was queued.
+     *
+     * @param failure the error with which the session ends if there is no endpoint left to try or wait for
      */
     private void connectNext(Channel client, Upstream to, ErrorCause failure) {
         InetSocketAddress from = ClientAddresses.of(client).client();
@@ -213,7 +218,10 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         }
     }
 
-    /** Resumes a queued session if an endpoint has become available, possibly in a newer snapshot. */
+    /**
+     * Checks on a session that is queued for an endpoint. It connects if the latest configuration has an endpoint
+     * available, and fails if it has waited too long.
+     */
     private void recheck() {
         Channel from = client;
         Upstream before = upstream;
@@ -247,7 +255,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 loop.tick();
                 ConnectRace.Entrant first = race.end(endpoint.state());
                 if (first == null) {
-                    // The client has disconnected, or another endpoint won the race.
+                    // This connection is no longer needed: the client has disconnected, or a parallel attempt to
+                    // another endpoint connected first.
                     endpoint.state().connected(loop.now());
                     ctx.close();
                     return;
@@ -288,7 +297,10 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         }
     }
 
-    /** Ends the session after an unexpected failure. The next sweep closes the channels. */
+    /**
+     * Ends the session after an unexpected exception. Its channels are closed by the next periodic call to {@code
+     * sweep}.
+     */
     private void abandon(Throwable cause) {
         end(ErrorCause.CONNECT_FAILED);
         log.debug("a session could not start: {}", String.valueOf(cause));

@@ -1,4 +1,7 @@
-/** Raw TCP: forwards whole connections, chosen by port, or by name for TLS that is passed through. */
+/**
+ * Forwards raw TCP connections without parsing them. The application is chosen by the listening port or, for TLS
+ * passthrough, by the server name that the client asks for.
+ */
 @NullMarked
 package io.scrimplb.proxy.tcp;
 

@@ -3,7 +3,7 @@ package io.scrimplb.proxy.telemetry;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Receives records of finished exchanges. */
+/** Receives a record of each finished request or connection. */
 public interface AccessLog {
     /** Discards all records. */
     AccessLog OFF = new AccessLog() {
@@ -23,18 +23,21 @@ public interface AccessLog {
     boolean enabled();
 
     /**
-     * Returns the log that should receive a finished exchange's record. This is called on event loops for every
-     * exchange, so it must be fast and must not block.
+     * Decides whether and where a finished request is logged, so that the caller builds a record only if it is needed.
+     * This is called on event loops for every request, so it must be fast and must not block.
      *
      * @param application the application, or null if no route matched
-     * @param chosen whether the application's settings select the exchange for logging
-     * @return the log, or null if no record is needed
+     * @param chosen whether the application's settings select the request for logging
+     * @return the log to write to, or null if no record is needed
      */
     default @Nullable AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
         return chosen && enabled() ? this : null;
     }
 
-    /** Writes a record. This is called on event loops and must not block, so excess records are dropped and counted. */
+    /**
+     * Writes a record. This is called on event loops and must not block. A log that cannot keep up must drop records
+     * and count them.
+     */
     void write(AccessRecord accessRecord);
 
     /**

@@ -91,12 +91,18 @@ public final class ApplicationCounters {
         usage.add(loop, REQUESTS, 1);
     }
 
-    /** Counts a failure among the {@link #requests}. Must be called on the event loop with the given index. */
+    /**
+     * Records that a request, already counted in {@link #requests}, has failed. Must be called on the event loop with
+     * the given index.
+     */
     public void failed(int loop) {
         usage.add(loop, FAILED, 1);
     }
 
-    /** Counts bytes from and to clients. Only call on the event loop with this index. */
+    /**
+     * Counts bytes received from clients ({@code in}) and sent to them ({@code out}). Must be called on the event loop
+     * with the given index.
+     */
     public void transferred(int loop, long in, long out) {
         usage.add(loop, BYTES_IN, in);
         usage.add(loop, BYTES_OUT, out);

@@ -10,11 +10,12 @@ public enum DropReason {
     /** The datagram does not belong to an open QUIC connection. */
     NO_CONNECTION("no-connection"),
     /**
-     * The sender is banned or not allowed, or the datagram came from this proxy itself or one of its endpoints. Also
-     * used for an outgoing QUIC datagram whose recipient's address has not been validated.
+     * The proxy will not exchange datagrams with this address. An incoming datagram is refused if its sender is banned
+     * or not allowed, or is this proxy or one of its endpoints. An outgoing QUIC datagram is refused if the recipient's
+     * address has not been validated.
      */
     REFUSED("refused"),
-    /** A limit prevents a new flow or connection. */
+    /** The datagram would start a new UDP flow or QUIC connection, but a limit has been reached. */
     LIMIT("limit"),
     /** The outgoing socket or tunnel is full. */
     CONGESTED("congested");

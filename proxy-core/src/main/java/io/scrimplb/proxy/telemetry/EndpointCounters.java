@@ -19,9 +19,8 @@ public final class EndpointCounters {
     private final AtomicInteger streams = new AtomicInteger();
 
     /**
-     * A histogram of the latencies recorded since the last call to {@link #takeLatencies}. It is null before the first
-     * call and after {@code stopCollecting}. All event loops contend on this array, so it exists only while someone
-     * needs the data.
+     * A histogram of the latencies recorded since the last call to {@link #takeLatencies}, or null if nobody is
+     * collecting them. Collection is off by default, because all event loops contend for this one array.
      */
     private volatile @Nullable AtomicLongArray untaken;
 
@@ -67,8 +66,8 @@ public final class EndpointCounters {
     }
 
     /**
-     * Counts a failure that is not reflected in the response status. Must be called on the event loop with the given
-     * index.
+     * Counts a failed attempt that has no 5xx status to show for it, such as a failed connection. Must be called on the
+     * event loop with the given index.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */
@@ -143,8 +142,9 @@ public final class EndpointCounters {
     }
 
     /**
-     * Returns the times to first byte recorded since the previous call. The first call starts the collection. Only one
-     * reader may use this method.
+     * Returns the endpoint's response latencies (time to first byte) since the previous call, and resets them. The
+     * first call only turns collection on, and returns an empty histogram. Because of the reset, only one reader may
+     * use this method.
      */
     public LatencyDistribution takeLatencies() {
         LatencyDistribution taken = new LatencyDistribution();

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** A reason to avoid an endpoint. Several may apply at once. */
 public enum EndpointFact {
-    /** The cluster suspects that the endpoint's member has failed. */
+    /** The cluster suspects that the member that runs the endpoint has failed. */
     SUSPECTED,
     /** The endpoint's member is about to leave the cluster. */
     LEAVING,
@@ -12,22 +12,27 @@ public enum EndpointFact {
     DRAINING,
     /** An operator has disabled the endpoint, so it receives no requests or health checks. */
     DISABLED,
-    /** The member has briefly paused traffic to the endpoint, for example during a deploy. */
+    /**
+     * The cluster member that runs the endpoint has asked for requests to wait briefly, for example during a deploy.
+     */
     HELD,
-    /** The member has stopped the idle application and will start it on the next request. */
+    /** The application was stopped because it was idle, and will be started when the next request arrives. */
     SLEEPING,
-    /** The endpoint was ejected after failures. */
+    /** The proxy has taken the endpoint out of use after failed requests or connection attempts. */
     EJECTED,
     /** The endpoint is failing its health checks. */
     UNHEALTHY,
     /** The endpoint is new or has changed, and has not passed a health check yet. */
     UNCHECKED,
-    /** The endpoint's version must not serve alongside the current version. */
+    /**
+     * The endpoint runs a version of the application that is kept on standby while another version receives the
+     * traffic.
+     */
     WAITING;
 
     private final String label = name().toLowerCase(Locale.ROOT);
 
-    /** Name in metrics and in the status. */
+    /** Returns the lower-case name that appears in metrics and in the status. */
     public String label() {
         return label;
     }

@@ -9,10 +9,13 @@ package io.scrimplb.proxy.telemetry;
  * the last.
  */
 public final class LatencyDistribution {
-    /** Exponent of the smallest power of two that has its own buckets (131,072 ns). */
+    /** Latencies below 2^17 ns (0.13 ms) all go into the first bucket. */
     private static final int FIRST_EXPONENT = 17;
 
-    /** Exponent of the largest power of two that has its own buckets, which end at 68.7 s. */
+    /**
+     * The highest range that is divided into buckets starts at 2^35 ns and ends at 68.7 s. Longer latencies all go into
+     * the last bucket.
+     */
     private static final int LAST_EXPONENT = 35;
 
     private static final int BITS = 2;
@@ -24,7 +27,7 @@ public final class LatencyDistribution {
 
     private final long[] counts = new long[BUCKETS];
 
-    /** The bucket of a latency. */
+    /** Returns the index of the histogram bucket that a latency falls into. */
     public static int bucket(long nanos) {
         int exponent = 63 - Long.numberOfLeadingZeros(nanos | 1);
         if (exponent < FIRST_EXPONENT || nanos < 0) {
@@ -95,8 +98,8 @@ public final class LatencyDistribution {
     }
 
     /**
-     * Returns the value that represents a bucket. It is chosen so that the relative error is the same for the bucket's
-     * lowest and highest latency.
+     * Returns the latency, in nanoseconds, that is reported for all samples in a bucket. It is the harmonic mean of the
+     * bucket's bounds, which keeps the worst relative error as small as possible.
      */
     private static double middle(int bucket) {
         if (bucket == 0 || bucket == BUCKETS - 1) {

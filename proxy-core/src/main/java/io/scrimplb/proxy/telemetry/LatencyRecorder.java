@@ -16,10 +16,15 @@ final class LatencyRecorder {
     private static final AtomicReferenceFieldUpdater<LatencyRecorder, int[]> CELLS =
             AtomicReferenceFieldUpdater.newUpdater(LatencyRecorder.class, int[].class, "cells");
 
-    /** Length of a row, which holds its period number followed by the buckets. */
+    /**
+     * The number of ints in one histogram: one that identifies the time period it covers, followed by one per bucket.
+     */
     private static final int ROW = 1 + LatencyDistribution.BUCKETS;
 
-    /** Space for one loop's two rows, rounded up to 32 ints because processors load cache lines in 128-byte pairs. */
+    /**
+     * The number of ints reserved for one event loop's two histograms. It is padded to a multiple of 128 bytes to limit
+     * false sharing between loops, because processors load cache lines in pairs.
+     */
     static final int STRIPE = (2 * ROW + 31) / 32 * 32;
 
     private static final int[] NONE = {};
@@ -52,14 +57,14 @@ final class LatencyRecorder {
     }
 
     /**
-     * Returns the offset of a loop's histogram for a period. Even and odd periods use different rows, so the previous
-     * period stays readable while the current one is recorded.
+     * Returns the array index of the histogram in which an event loop records the given time period. Each loop
+     * alternates between two histograms, so that the previous period stays readable while the current one is recorded.
      */
     private static int rowOf(int loop, int period) {
         return loop * STRIPE + (period & 1) * ROW;
     }
 
-    /** The recent latencies of all loops. */
+    /** Returns the latencies of the current and the previous time period, merged across all event loops. */
     LatencyDistribution recent(long nowNanos) {
         int[] all = cells;
         int period = (int) RecentPeriod.PERCENTILE.at(nowNanos);

@@ -24,7 +24,7 @@ public enum RecentPeriod {
         this.shift = shift;
     }
 
-    /** Number of the period that contains this time; 1 for the first. */
+    /** Returns the sequence number of the period that contains {@code nowNanos}. Periods are numbered from 1. */
     long at(long nowNanos) {
         return ((nowNanos - ORIGIN_NANOS) >> shift) + 1;
     }

@@ -83,7 +83,10 @@ public final class RequestCounters {
         return counters.sum(DURATION_NANOS);
     }
 
-    /** Number of requests that finished in the last {@link RecentPeriod#RATE}. */
+    /**
+     * Returns how many requests finished with a status of the given class in the last few seconds (the {@link
+     * RecentPeriod#RATE} window).
+     */
     public long recent(StatusClass codeClass, long nowNanos) {
         return counters.recent(codeClass.ordinal(), nowNanos);
     }

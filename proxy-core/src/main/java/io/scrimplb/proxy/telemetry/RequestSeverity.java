@@ -13,9 +13,12 @@ public enum RequestSeverity {
     private static final int SERVER_ERROR = 500;
 
     /**
-     * @param status status code of the response; 0 for none
-     * @param error null for success
-     * @param slow whether it took long
+     * Classifies a finished request. Errors that are the client's doing, such as an abort, do not count as failures by
+     * themselves.
+     *
+     * @param status the response status, or 0 if there was no response
+     * @param error the error, or null on success
+     * @param slow whether the request took much longer than usual
      */
     public static RequestSeverity of(int status, @Nullable ErrorCause error, boolean slow) {
         if (status >= SERVER_ERROR || (error != null && !error.isByClient())) {

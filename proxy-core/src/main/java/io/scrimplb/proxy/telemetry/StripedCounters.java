@@ -17,8 +17,8 @@ public final class StripedCounters {
             AtomicReferenceFieldUpdater.newUpdater(StripedCounters.class, long[].class, "cells");
 
     /**
-     * Each event loop's copy of the counters is aligned to 16 longs (128 bytes). That is two cache lines, because
-     * processors load cache lines in pairs.
+     * Each event loop's copy of the counters is padded to a multiple of 16 longs (128 bytes), to limit false sharing
+     * between loops. That is two cache lines, because processors load cache lines in pairs.
      */
     private static final int STRIPE_ALIGNMENT = 16;
 
@@ -29,9 +29,10 @@ public final class StripedCounters {
     private final int loops;
 
     /**
-     * For each event loop, the counters followed by two checkpoints. A checkpoint holds a period number and the counter
-     * values at the start of that period. The array is allocated lazily, because most applications in a large cluster
-     * are idle for a long time.
+     * The storage for all event loops. Each loop's section starts with its counters. If recent growth is tracked, two
+     * checkpoints follow, each with the number of a time period and the counter values at its start.
+     *
+     * <p>The array is allocated on first use, because most applications in a large cluster are idle for a long time.
      */
     private volatile long[] cells = NONE;
 
@@ -72,8 +73,9 @@ public final class StripedCounters {
     }
 
     /**
-     * Saves the current values if a new period has begun. Call this before updating the counters, on the event loop
-     * with the given index. The group must have been created by {@link #withRecent}.
+     * Saves a checkpoint of one event loop's counters, once per time period, so that readers can compute how much they
+     * have grown recently. Call this before each update, on the event loop with the given index. Only for instances
+     * created by {@link #withRecent}.
      */
     void mark(int loop, long nowNanos) {
         long[] row = cells;
@@ -92,8 +94,10 @@ public final class StripedCounters {
     }
 
     /**
-     * Returns the offset of the checkpoint that holds the counter values from the start of a period. Even and odd
-     * periods use different slots, so a slot is overwritten only when it is two periods old and no longer read.
+     * Returns the array index of the counter values that were saved at the start of a time period. Two such checkpoints
+     * are used alternately, so that the previous period's stays readable.
+     *
+     * @param first the index of the event loop's first counter
      */
     private int markOf(int first, long period) {
         return first + size + (int) (period & 1) * (1 + size);

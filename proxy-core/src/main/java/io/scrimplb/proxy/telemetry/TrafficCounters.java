@@ -4,8 +4,8 @@ import java.util.Collection;
 import java.util.function.Predicate;
 
 /**
- * All counters of the proxy. Any thread may read them at any time. An application keeps its counters as long as it exists, and then
- * disappears from the collections.
+ * Gives access to all counters of the proxy. Any thread may read them at any time. An application's counters survive
+ * configuration changes, and disappear when the application is removed.
  */
 public interface TrafficCounters {
     /** Returns the counters for each pair of application and listener, and for each listener's unrouted requests. */
@@ -28,7 +28,7 @@ public interface TrafficCounters {
 
     Collection<ListenerCounters> listeners();
 
-    /** Returns the current condition of each application. */
+    /** Returns each application's current queue length and the state of its endpoints. */
     Collection<UpstreamCondition> conditions();
 
     /** Number of current routes. */

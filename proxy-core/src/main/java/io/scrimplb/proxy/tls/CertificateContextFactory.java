@@ -24,7 +24,10 @@ final class CertificateContextFactory {
      */
     static final int MAX_SESSIONS = 1000;
 
-    /** Session cache size for contexts whose sessions retain a client certificate chain. */
+    /**
+     * Session cache size for TLS contexts that ask for client certificates. It is small because each cached session
+     * keeps the client's certificate chain in memory.
+     */
     private static final int MAX_SESSIONS_WITH_CHAINS = 8;
 
     /** Initial size of the buffer for data that the engine sends by itself: alerts and handshake messages. */
@@ -38,7 +41,10 @@ final class CertificateContextFactory {
         this.tickets = tickets;
     }
 
-    /** Sets the current ticket keys. */
+    /**
+     * Gives a TLS context the current keys for encrypting session tickets. Has no effect with the JDK's TLS
+     * implementation.
+     */
     void renewTicketKeys(SslContext context) {
         if (context.sessionContext() instanceof OpenSslSessionContext sessions) {
             sessions.setTicketKeys(tickets.keys());
@@ -97,8 +103,11 @@ final class CertificateContextFactory {
     }
 
     /**
-     * Checks only the size of a client's chain, and leaves validation to {@link ClientCertificate}. Without an explicit
-     * trust manager, every context would spend time and memory loading the JDK's CAs.
+     * A trust manager that lets any client certificate chain of reasonable size through the handshake. {@link
+     * ClientCertificate} validates the chain later, once a request shows which application's CAs apply.
+     *
+     * <p>Contexts that never ask for client certificates use it too. Without an explicit trust manager, each would
+     * spend time and memory loading the JDK's CAs.
      */
     static final class DeferredTrust implements X509TrustManager {
         @Override

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * <p>If a name has both an EC and an RSA certificate, EC is preferred because it needs a tenth of the CPU time.
  */
 public final class CertificateTable {
-    /** The first certificate of each key type for a name. */
+    /**
+     * The certificates available for one host name: at most one with an elliptic curve key and one with an RSA key. If
+     * several have the same key type, the first one added wins.
+     */
     private record Choice(
             @Nullable ServerCertificate curve, @Nullable ServerCertificate rsa) {
         Choice with(ServerCertificate further) {
@@ -50,9 +53,9 @@ public final class CertificateTable {
     private final boolean http2;
 
     /**
-     * @param certificates the first is the default
-     * @param challenges by host
-     * @param tokens content of HTTP challenges by token
+     * @param certificates the server certificates, of which the first is the default
+     * @param challenges the certificates for ACME TLS-ALPN challenges, by host
+     * @param tokens the response bodies for ACME HTTP challenges, by token
      */
     CertificateTable(
             List<ServerCertificate> certificates,
@@ -119,17 +122,20 @@ public final class CertificateTable {
         return host == null ? null : challenges.get(host);
     }
 
-    /** The answer to an HTTP challenge (RFC 8555, 8.3), or null. */
+    /**
+     * Returns the response body for the ACME HTTP challenge with this token (RFC 8555, 8.3), or null if there is no
+     * such challenge.
+     */
     public @Nullable String challengeContent(String token) {
         return tokens.get(token);
     }
 
-    /** Whether there are challenges of any kind to answer. */
+    /** Returns whether any ACME challenge, HTTP or TLS-ALPN, is pending. */
     public boolean hasChallenges() {
         return challengesHttp() || !challenges.isEmpty();
     }
 
-    /** Whether there are HTTP challenges to answer. */
+    /** Returns whether any ACME HTTP challenge is pending. */
     public boolean challengesHttp() {
         return !tokens.isEmpty();
     }

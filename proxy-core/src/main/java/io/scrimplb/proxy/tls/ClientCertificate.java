@@ -38,7 +38,8 @@ public final class ClientCertificate {
     private final X509Certificate[] chain;
 
     /**
-     * Caches the time until which each trust store accepts the chain, so that it is validated only once per connection.
+     * Cached validation results, so that the chain is not validated again for every request. Each set of trusted CAs
+     * maps to the time (epoch milliseconds) until which it accepts the chain, or to 0 if it rejects it.
      */
     private final Map<ClientTrust, Long> verdicts = new WeakHashMap<>(2);
 
@@ -67,8 +68,9 @@ public final class ClientCertificate {
     }
 
     /**
-     * Returns whether the client selected its certificate for this host, rather than for another host on the same
-     * connection.
+     * Returns whether the certificate applies to a request for {@code host}. One connection can carry requests for
+     * several hosts, but the client chose its certificate for the host that it named in the handshake. If it named
+     * none, the certificate applies to all.
      */
     public boolean isFor(String host) {
         return serverName == null || serverName.equalsIgnoreCase(host);
@@ -89,7 +91,10 @@ public final class ClientCertificate {
         return epochMillis <= verdicts.computeIfAbsent(trust, first -> first.acceptsUntil(chain));
     }
 
-    /** The distinguished name (RFC 4514), with all bytes that are not visible ASCII escaped. */
+    /**
+     * Returns the certificate's subject name (RFC 4514). Bytes other than printable ASCII are escaped, so that the name
+     * can be sent in an HTTP header.
+     */
     public String subject() {
         if (subject == null) {
             byte[] name = chain[0].getSubjectX500Principal().getName().getBytes(StandardCharsets.UTF_8);

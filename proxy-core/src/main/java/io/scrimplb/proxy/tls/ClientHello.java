@@ -23,7 +23,7 @@ public record ClientHello(
         List<Integer> cipherSuites,
         List<Integer> signatureSchemes,
         List<Integer> groups) {
-    /** The protocol that only certificate authorities offer, to validate a host (RFC 8737, 6.2). */
+    /** The ALPN protocol that a certificate authority offers when it connects to validate a host (RFC 8737, 6.2). */
     static final String ACME = "acme-tls/1";
 
     /**

@@ -7,9 +7,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a complete ClientHello. Every length is checked against the available bytes, and every part must end where its
- * length says. A ClientHello with a duplicate extension is rejected (RFC 8446, 4.2), because this parser and another
- * program might use different copies of the extension.
+ * Parses a complete TLS ClientHello. The input is untrusted, so every length field is checked against the data that
+ * follows it.
+ *
+ * <p>If an extension that this parser reads occurs twice, the message is rejected (RFC 8446, 4.2). Otherwise the proxy
+ * and another program might act on different copies, such as two different server names.
  */
 final class ClientHelloParser {
     private static final int RANDOM_BYTES = 32;
@@ -53,11 +55,11 @@ final class ClientHelloParser {
     }
 
     /**
-     * Parses a message.
+     * Parses a ClientHello.
      *
-     * @param message ends with the ClientHello
-     * @param from index of the body, after the type and the length
-     * @return null if the message is malformed
+     * @param message an array whose last byte is the last byte of the ClientHello
+     * @param from the index at which the body starts, after the type and length fields
+     * @return the parsed message, or null if it is malformed
      */
     static @Nullable ClientHello parse(byte[] message, int from) {
         try {

@@ -24,7 +24,7 @@ public final class ClientHelloReader {
     public enum State {
         /** More bytes are needed. */
         INCOMPLETE,
-        /** {@link #hello} returns the message. */
+        /** The whole ClientHello has arrived, and is available from {@link #hello}. */
         COMPLETE,
         /** HTTP or another text protocol in clear text. */
         CLEAR_TEXT,
@@ -42,7 +42,7 @@ public final class ClientHelloReader {
     /** Offset of the first record that has not been examined. */
     private int nextRecord;
 
-    /** Number of message bytes in the records examined so far. */
+    /** The number of ClientHello bytes found so far, not counting the headers of the TLS records that carry them. */
     private int gathered;
 
     /**
@@ -57,7 +57,7 @@ public final class ClientHelloReader {
         return state;
     }
 
-    /** The message. Available once the state is COMPLETE. */
+    /** Returns the parsed ClientHello. May be called only after {@code read} has returned {@code COMPLETE}. */
     public ClientHello hello() {
         ClientHello found = hello;
         if (found == null) {
@@ -122,7 +122,7 @@ public final class ClientHelloReader {
         return found == null ? State.MALFORMED : State.COMPLETE;
     }
 
-    /** Copies the first bytes of the message, without the record headers. */
+    /** Returns the first {@code count} bytes of the ClientHello, joined from the TLS records that carry it. */
     private static byte[] gather(ByteBuf in, int count) {
         byte[] bytes = new byte[count];
         int at = in.readerIndex();

@@ -101,7 +101,14 @@ public final class ClientTrust {
         }
     }
 
-    /** Completes a path by matching issuer names, verifies its signatures from the top down, and returns its CA. */
+    /**
+     * Builds the path from a client's certificate to a trusted CA, and returns that CA. Issuers are first matched by
+     * name. The signatures are then verified starting at the CA, so that no time is spent on a key that is not yet
+     * trusted.
+     *
+     * @param path initially holds the client's certificate; the intermediate certificates are appended to it
+     * @param chain the certificates that the client sent
+     */
     private X509Certificate complete(List<X509Certificate> path, X509Certificate[] chain) throws CertificateException {
         X509Certificate top = chain[0];
         while (!signers.containsKey(top.getIssuerX500Principal())) {

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * predecessor. Callers must hold the proxy's lock.
  */
 public final class CompiledTls {
-    /** RFC 8555, 8.3: base64url without padding, at least 128 bits. The upper limit is our own. */
+    /**
+     * Matches the token of an ACME HTTP challenge, which is base64url without padding (RFC 8555, 8.3). The length limit
+     * is our own.
+     */
     private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9_-]{1,256}");
 
     private final TlsContextFactory tlsContexts;
@@ -54,7 +57,7 @@ public final class CompiledTls {
         return new CompiledTls(tlsContexts, TlsSpec.NONE, Map.of(), Map.of(), CertificateTable.EMPTY, List.of());
     }
 
-    /** Compiles the next spec. */
+    /** Compiles new TLS settings, reusing the certificates that have not changed. */
     public CompiledTls next(TlsSpec next) {
         boolean sameProtocols = next.http2() == wanted.http2();
         if (sameProtocols
@@ -159,12 +162,15 @@ public final class CompiledTls {
         all().forEach(ServerCertificate::release);
     }
 
-    /** The certificates that {@code next} no longer has. To be released once no event loop can use them. */
+    /**
+     * Returns the certificates that this configuration uses but {@code next} does not. The caller must release them
+     * once no event loop can still be using them.
+     */
     public List<ServerCertificate> removed(CompiledTls next) {
         List<ServerCertificate> staying = next.all();
         List<ServerCertificate> gone = new ArrayList<>();
         for (ServerCertificate one : all()) {
-            // Compares by identity.
+            // This compares by identity, so the old instance of a recompiled certificate also counts as removed.
             if (!staying.contains(one)) {
                 gone.add(one);
             }

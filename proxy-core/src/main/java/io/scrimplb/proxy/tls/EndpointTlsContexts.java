@@ -26,7 +26,10 @@ public record EndpointTlsContexts(EndpointTlsSpec trust, SslContext any, SslCont
      */
     private static final int MAX_SESSIONS = 5000;
 
-    /** The part of a spec that determines the contexts. */
+    /**
+     * Returns the spec without its server name, for use as a cache key. Upstreams that differ only in server name can
+     * share their TLS contexts.
+     */
     static EndpointTlsSpec trust(EndpointTlsSpec spec) {
         return new EndpointTlsSpec(spec.authorities(), Optional.empty(), spec.insecure());
     }

@@ -4,7 +4,10 @@ import io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The TLS handshake with an endpoint failed. The message says what to do. Has no stack trace. */
+/**
+ * Signals that the TLS handshake with an endpoint failed. The message is written for the operator, and there is no
+ * stack trace.
+ */
 public final class EndpointTlsException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -22,7 +25,10 @@ public final class EndpointTlsException extends IOException {
         return new EndpointTlsException("its TLS settings do not work; see the status", null);
     }
 
-    /** Wraps a handshake failure, preferring the message of the certificate check over the engine's message. */
+    /**
+     * Wraps a handshake failure. If a rejected certificate caused it, the message of that rejection is used, because it
+     * is more helpful than the TLS engine's.
+     */
     static EndpointTlsException of(Throwable failure) {
         Throwable at = failure;
         while (at.getCause() != null && !(at instanceof java.security.cert.CertificateException)) {

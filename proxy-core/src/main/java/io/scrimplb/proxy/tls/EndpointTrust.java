@@ -14,7 +14,10 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Checks endpoints' certificates as the JDK does, with error messages that say what to do. */
+/**
+ * Verifies the certificates of endpoints with the JDK's trust manager, and rewords its errors to tell the operator
+ * which setting to change.
+ */
 final class EndpointTrust extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager judge;
 
@@ -22,7 +25,7 @@ final class EndpointTrust extends X509ExtendedTrustManager {
         this.judge = judge;
     }
 
-    /** @param authorities trusted authorities; empty for those of the JDK */
+    /** @param authorities the CAs to trust, or an empty list to use the JDK's trust store */
     static EndpointTrust of(List<X509Certificate> authorities) throws GeneralSecurityException {
         KeyStore store = null;
         if (!authorities.isEmpty()) {
@@ -102,7 +105,7 @@ final class EndpointTrust extends X509ExtendedTrustManager {
         return judge.getAcceptedIssuers();
     }
 
-    /** Accepts every certificate, for {@code insecure}. */
+    /** Accepts every certificate. Used for upstreams whose {@code insecure} setting turns verification off. */
     static final class Anybody extends X509ExtendedTrustManager {
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) {}

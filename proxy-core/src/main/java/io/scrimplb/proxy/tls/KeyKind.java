@@ -8,19 +8,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The type of a certificate's key, and which clients support it. TLS 1.3 has a signature scheme for each curve (RFC 8446,
- * 4.2.3). In TLS 1.2 the cipher suite determines the key type, and the curve is one of the groups (RFC 8422, 5.1.1 and 5.3).
+ * The type of a certificate's key, used to decide whether a client supports the certificate.
  *
- * @param curve whether it is an elliptic curve
- * @param schemes signature schemes of TLS 1.3 that work with this key
- * @param group number of the curve among the groups; 0 for RSA
+ * <p>A TLS 1.3 client must offer a signature scheme for the key (RFC 8446, 4.2.3). A TLS 1.2 client must also offer a
+ * cipher suite for the key type and, for an EC key, support its curve (RFC 8422, 5.1.1 and 5.3).
+ *
+ * @param curve true for an elliptic curve (EC) key, false for RSA
+ * @param schemes the TLS 1.3 signature schemes that work with this key
+ * @param group the curve's ID in the "supported groups" extension; 0 for RSA
  */
 record KeyKind(boolean curve, List<Integer> schemes, int group) {
     private static final KeyKind P256 = new KeyKind(true, List.of(0x0403), 23);
     private static final KeyKind P384 = new KeyKind(true, List.of(0x0503), 24);
     private static final KeyKind P521 = new KeyKind(true, List.of(0x0603), 25);
 
-    /** RSASSA-PSS with SHA-256, -384, -512. */
+    /** An RSA key. Its TLS 1.3 signature schemes are RSASSA-PSS with SHA-256, SHA-384 and SHA-512. */
     private static final KeyKind RSA = new KeyKind(false, List.of(0x0804, 0x0805, 0x0806), 0);
 
     private static final List<Integer> ECDSA_SCHEMES = List.of(0x0403, 0x0503, 0x0603);
@@ -30,7 +32,7 @@ record KeyKind(boolean curve, List<Integer> schemes, int group) {
     static final List<Integer> ALL_SCHEMES =
             Stream.of(ECDSA_SCHEMES, RSA_SCHEMES).flatMap(List::stream).toList();
 
-    /** Returns null if no engine supports the key. */
+    /** Returns the type of a key, or null if it is neither RSA nor on a supported elliptic curve. */
     static @Nullable KeyKind of(PrivateKey key) {
         if (key instanceof RSAKey) {
             return RSA;

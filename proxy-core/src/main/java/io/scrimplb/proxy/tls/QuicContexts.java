@@ -29,15 +29,18 @@ public final class QuicContexts {
 
     /**
      * @param certificates supplies the current certificates
-     * @param onlyTcp tests whether a host's handshake must fail so that clients fall back to TCP; the host is empty if
-     *     the client sent no name
+     * @param onlyTcp tests whether a host must be served over TCP only. QUIC handshakes for such a host fail, so that
+     *     clients fall back to TCP. The argument is empty if the client named no host
      */
     public QuicContexts(Supplier<CertificateTable> certificates, Predicate<String> onlyTcp) {
         this.certificates = certificates;
         this.onlyTcp = onlyTcp;
     }
 
-    /** The context with which a handshake begins; null if there is no certificate. */
+    /**
+     * Returns the default certificate's context, in which every handshake starts before the server name is known.
+     * Returns null if there is no certificate.
+     */
     public @Nullable QuicSslContext first() {
         return context("");
     }

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate with its TLS contexts. Thread-safe. Event loops use it while it is in the current snapshot. It is released
- * after that.
+ * A server certificate together with the TLS contexts that present it. The contexts are released when the certificate
+ * leaves the configuration, so event loops must not keep a reference for later use. Thread-safe.
  */
 public final class ServerCertificate {
     private final CertificateSpec spec;
@@ -83,8 +83,8 @@ public final class ServerCertificate {
     }
 
     /**
-     * Creates the TLS handler for a connection. Must be called in the same event loop iteration that read the
-     * certificate table.
+     * Creates the TLS handler for a client connection. Call this in the same event loop task that looked up the
+     * certificate, because a configuration change may release the certificate afterwards.
      */
     public SslHandler newHandler(ByteBufAllocator allocator, boolean asksForCertificate) {
         return (asksForCertificate ? asking() : context).newHandler(allocator);

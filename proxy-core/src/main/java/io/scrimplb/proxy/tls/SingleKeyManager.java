@@ -14,8 +14,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key manager for a single certificate, which has already been selected by the time the engine is created. It avoids
- * a key store, whose password-based encryption takes longer than a handshake.
+ * A key manager that always presents the same certificate. No choice is needed here, because the proxy selects the
+ * certificate before it creates the TLS engine. The JDK's key manager would need a key store, whose password-based
+ * encryption takes longer than a handshake.
  */
 final class SingleKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "certificate";

@@ -15,8 +15,8 @@ import java.util.List;
  */
 final class TicketKeys {
     /**
-     * How long a key is used to encrypt new tickets. The key is then kept for decryption for two more periods, so a
-     * ticket is valid for at least a day.
+     * How long a key is used to encrypt new session tickets. After that, the key is kept for two more rotations, so
+     * that the tickets already issued can still be decrypted.
      */
     static final Duration ROTATION = Duration.ofHours(12);
 

@@ -12,8 +12,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the TLS contexts for clients and endpoints. They share the engine and the ticket keys, which are created when first
- * needed. Called under the lock of ProxyServer.
+ * Creates the TLS contexts for connections from clients and to endpoints. It holds what the contexts share: the session
+ * ticket keys, and the TLS library, which is loaded on first use. Callers must hold the proxy's lock.
  */
 public final class TlsContextFactory {
     private static final List<String> HTTP_1 = List.of(ApplicationProtocolNames.HTTP_1_1);
@@ -61,7 +61,7 @@ public final class TlsContextFactory {
         return EndpointTls.of(contexts, spec.serverName());
     }
 
-    /** The factory for certificates' contexts. */
+    /** Returns the factory for the TLS contexts that serve clients, creating it on first use. */
     CertificateContextFactory forClients() {
         CertificateContextFactory created = forClients;
         if (created == null) {
@@ -71,7 +71,10 @@ public final class TlsContextFactory {
         return created;
     }
 
-    /** The ticket keys, for {@link #inheritTicketKeys} in another process. */
+    /**
+     * Exports the session ticket keys, so that a process replacing this one can pass them to {@link
+     * #inheritTicketKeys}.
+     */
     public List<byte[]> ticketKeys() {
         return tickets.export();
     }

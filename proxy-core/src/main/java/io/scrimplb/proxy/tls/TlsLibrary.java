@@ -26,10 +26,10 @@ public enum TlsLibrary {
     }
 
     /**
-     * Chooses the first engine that works on this machine, and logs the choice. Loads native code, so it is called only when
-     * TLS is needed.
+     * Chooses the first TLS library that works on this machine, and logs the choice. This may load native code, so call
+     * it only once TLS is needed.
      *
-     * @param inOrder by preference; {@link #JDK} is last
+     * @param inOrder the libraries in order of preference, ending with {@link #JDK}
      */
     public static TlsLibrary choose(List<TlsLibrary> inOrder) {
         TlsLibrary first = inOrder.get(0);
@@ -42,7 +42,7 @@ public enum TlsLibrary {
         return JDK;
     }
 
-    /** Whether the native library is included for this kind of machine. */
+    /** Returns whether the bundled BoringSSL supports this operating system and processor architecture. */
     public static boolean isBuiltForHere() {
         String system = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
         String machine = System.getProperty("os.arch", "").toLowerCase(Locale.ROOT);

@@ -18,8 +18,8 @@ final class TlsParameters {
     private static final String[] VERSIONS = {"TLSv1.3", "TLSv1.2"};
 
     /**
-     * In the server's order of preference for TLS 1.2. AES with 128 bits is strong enough and faster; ChaCha20 is for clients
-     * without AES hardware.
+     * The enabled cipher suites. With TLS 1.2, the server prefers them in this order. AES-128 comes first because it is
+     * strong enough and faster than AES-256. ChaCha20 is for clients without AES hardware.
      */
     private static final List<String> CIPHER_SUITES = List.of(
             "TLS_AES_128_GCM_SHA256",
@@ -46,7 +46,11 @@ final class TlsParameters {
 
     private TlsParameters() {}
 
-    /** @param protocols application protocols (ALPN), in order of preference */
+    /**
+     * Configures a context builder with the proxy's TLS versions, cipher suites and key exchange groups.
+     *
+     * @param protocols the application protocols (ALPN), in order of preference
+     */
     static SslContextBuilder apply(SslContextBuilder context, TlsLibrary engine, List<String> protocols) {
         context.protocols(VERSIONS)
                 .ciphers(CIPHER_SUITES, SupportedCipherSuiteFilter.INSTANCE)

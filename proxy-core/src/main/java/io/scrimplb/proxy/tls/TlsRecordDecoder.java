@@ -23,7 +23,10 @@ public final class TlsRecordDecoder extends ChannelInboundHandlerAdapter impleme
 
     private @Nullable ByteBuf partial;
 
-    /** Whether the input is not valid TLS. It is then passed on so that the engine reports the error. */
+    /**
+     * Set once the input turns out not to be valid TLS. From then on, all bytes are passed through, so that the TLS
+     * engine reports the error.
+     */
     private boolean broken;
 
     private boolean noHandshakes;

@@ -30,8 +30,8 @@ final class AgentConnection extends TunnelConnection {
     static final String CONNECTED = "200";
 
     /**
-     * The backend pings rarely, and only to measure the round-trip time. The load balancer's pings keep the connection
-     * alive.
+     * Number of timer ticks between the backend's pings while the connection is in use. These pings can be rare because
+     * they only measure the round-trip time. The load balancer's pings keep the connection alive.
      */
     private static final int PING_TICKS = 20;
 
@@ -39,8 +39,8 @@ final class AgentConnection extends TunnelConnection {
     private static final long REST_MILLIS = 25_000;
 
     /**
-     * How often the backend pings on a tunnel's first connection while it is idle, to detect a broken tunnel. The
-     * interval is short, so that the backend can reconnect before requests waiting at the load balancer time out.
+     * The idle ping interval for the first of a tunnel's parallel connections. This one is pinged more often than the
+     * others, so that the backend notices a broken tunnel and reconnects before requests time out at the load balancer.
      */
     private static final long FIRST_SLOT_REST_MILLIS = 3_000;
 
@@ -58,9 +58,10 @@ final class AgentConnection extends TunnelConnection {
     private boolean goneAway;
 
     /**
-     * @param destinations see {@link TunnelAgent#TunnelAgent}
+     * @param destinations maps a target that the load balancer asks for to its local destination
      * @param full reports whether this process has too many streams
-     * @param changed called on each tick and when the load balancer announces its shutdown
+     * @param changed called whenever the connection may have become unusable: on each timer tick, and when the load
+     *     balancer announces its shutdown
      */
     AgentConnection(
             Channel channel,
@@ -158,7 +159,8 @@ final class AgentConnection extends TunnelConnection {
     }
 
     /**
-     * Creates a channel for a stream. The channel runs on the tunnel thread. Connecting the channel accepts the stream.
+     * Wraps a stream that the load balancer has opened in a Netty channel, which runs on the tunnel thread. Calling
+     * {@code connect} on the channel tells the load balancer that the stream is accepted.
      */
     private StreamChannel channelFor(int streamId) {
         return new StreamChannel(loop, 1, (created, to) -> {
@@ -168,7 +170,10 @@ final class AgentConnection extends TunnelConnection {
         });
     }
 
-    /** Passes a stream to a local listener, as a channel with this connection's addresses. */
+    /**
+     * Passes a stream directly to a listener in this process, without opening a socket. To the listener, the stream
+     * looks like a connection accepted from the load balancer's address.
+     */
     private void handOver(int streamId, Destination.Listener listener) {
         StreamChannel client = new StreamChannel(listener.loop(), TunnelHub.UNREAD_WEIGHT, (created, to) -> {
             TunnelStream own = new TunnelStream(created, loop.executor());
@@ -202,7 +207,11 @@ final class AgentConnection extends TunnelConnection {
         }
     }
 
-    /** Connects a stream to the application, trying each address in order. */
+    /**
+     * Connects a stream to the application, trying each address in order.
+     *
+     * @param otherwise the error to send to the load balancer if {@code addresses} is empty
+     */
     private void connect(int streamId, List<InetSocketAddress> addresses, TunnelConnectError otherwise) {
         if (wanted(streamId) == null) {
             return;
@@ -212,8 +221,8 @@ final class AgentConnection extends TunnelConnection {
             return;
         }
         loops.dialer().connect(loop, new Dial(addresses.get(0), CONNECT, null), new Application(streamId), cause -> {
-            // Try the next address. If all fail, report a refusal in preference to a timeout, which may only mean that
-            // this host lacks an address such as ::1.
+            // Try the next address. Once any address has refused the connection, keep that as the error to report. A
+            // timeout says less, since it may only mean that this host lacks an address such as ::1.
             boolean silent = otherwise != TunnelConnectError.REFUSED
                     && Prober.Result.of(cause).isSilent();
             connect(
@@ -245,7 +254,9 @@ final class AgentConnection extends TunnelConnection {
                                 .start(Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER));
     }
 
-    /** The first handler of a connection to an application. */
+    /**
+     * Waits for the socket to the application to connect, and then starts relaying between it and the tunnel stream.
+     */
     private final class Application extends FailedWrites {
         private final int streamId;
 

@@ -22,7 +22,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages a backend's sockets for tunnelled UDP flows. Confined to the tunnel thread.
+ * Manages the UDP sockets through which a backend passes tunnelled datagrams to its applications. Each flow (the
+ * datagrams of one client) has its own socket. Confined to the tunnel thread.
  *
  * <p>If a flow's tunnel stream breaks, its socket is kept for a while. The application then sees the same source port
  * when the flow resumes, for example after the load balancer restarts.
@@ -32,19 +33,24 @@ final class AgentFlows {
     static final int MAX_FLOWS = TunnelConnection.SLOTS * TunnelConnection.MAX_STREAMS / 2;
 
     /**
-     * How long a socket is kept without a stream. This exceeds the time needed to detect a dead tunnel and reconnect.
+     * How long a UDP socket stays open after its tunnel stream has broken. This is long enough to detect a dead tunnel
+     * and reconnect, so that the flow can resume on the same socket.
      */
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * Maximum size at which a flow's first datagram is saved for a retry. If the application has several addresses and
-     * one refuses the datagram, it is resent to the next.
+     * The first datagram of a UDP flow is saved if it is no larger than this. Should the application refuse it at one
+     * address, the saved copy is sent to the application's next address.
      */
     private static final int MAX_SPARE_BYTES = 1_500;
 
     private static final Duration CONNECT = Duration.ofSeconds(3);
 
-    /** @param number the flow ID chosen by the load balancer */
+    /**
+     * Identifies a UDP flow, even after it has moved to a new tunnel stream.
+     *
+     * @param number the flow ID chosen by the load balancer
+     */
     record Key(TunnelTarget target, long number) {}
 
     private final EventLoops loops;
@@ -53,7 +59,10 @@ final class AgentFlows {
     private final ByteAllowance allowance = new ByteAllowance(DatagramFrames.ALL_WAITING_BYTES);
     private final Map<Key, Flow> flows = new HashMap<>();
 
-    /** Maps each flow that has lost its stream to the time of the loss. The oldest entry comes first. */
+    /**
+     * The UDP flows whose tunnel stream has broken, and which are kept in case the load balancer resumes them. Each
+     * maps to the time of the break, oldest first.
+     */
     private final Map<Flow, Long> kept = new LinkedHashMap<>();
 
     /**
@@ -66,7 +75,10 @@ final class AgentFlows {
         this.maxFlows = Math.min(Math.min(MAX_FLOWS, maxStreams / 3), FileLimit.OPEN_FILES / 4);
     }
 
-    /** Returns whether there is room for a flow, closing the oldest streamless socket if necessary. */
+    /**
+     * Returns whether the given UDP flow fits within the limit on flows. At the limit, this makes room by closing the
+     * flow whose tunnel stream has been broken longest, if there is one.
+     */
     boolean makeRoom(Key key) {
         if (flows.containsKey(key)) {
             return true;
@@ -77,13 +89,16 @@ final class AgentFlows {
         return flows.size() < maxFlows;
     }
 
-    /** Attaches a stream to a flow, replacing the flow's previous stream. */
+    /**
+     * Starts relaying datagrams between a tunnel stream and the application. If a flow with this key already exists, it
+     * keeps its socket and switches to the new stream.
+     */
     void relay(Key key, Destination.Sockets to, Channel stream) {
         Flow flow = flows.computeIfAbsent(key, unknown -> new Flow(key, to));
         flow.attach(flow.new Side(stream));
     }
 
-    /** Closes the sockets that have had no stream for too long. */
+    /** Closes the UDP flows whose tunnel stream broke and was not replaced in time. */
     void expire(long nowNanos) {
         while (!kept.isEmpty() && nowNanos - kept.values().iterator().next() >= KEPT_NANOS) {
             kept.keySet().iterator().next().end();

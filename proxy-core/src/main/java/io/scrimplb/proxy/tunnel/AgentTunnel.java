@@ -40,7 +40,10 @@ final class AgentTunnel {
      */
     private static final int CONNECT_MILLIS = 2_000;
 
-    /** Timeout for the TLS handshake and for the load balancer to learn about this backend. */
+    /**
+     * The time allowed for opening a tunnel connection. Besides the TLS handshake, it covers the wait for this
+     * backend's announcement to reach the load balancer, which does not answer until then.
+     */
     private static final long OPEN_SECONDS = 10;
 
     /** Initial reconnect delay. It doubles after each failure, up to the maximum. */
@@ -57,7 +60,7 @@ final class AgentTunnel {
     private final @Nullable AgentConnection[] slots = new AgentConnection[TunnelConnection.SLOTS];
     private long pauseMillis = PAUSE_MILLIS;
 
-    /** Whether a connection attempt or the delay after it is in progress. */
+    /** True during a connection attempt and the pause that follows it. No other attempt may start in that time. */
     private boolean busy;
 
     private boolean stopped;
@@ -143,7 +146,8 @@ final class AgentTunnel {
                     channel.pipeline().addLast(Attempt.this);
                 }
             };
-            // Bypass the dialer, whose receive buffers are too small for a high-latency link.
+            // Connect with a plain Bootstrap. The proxy's usual Dialer sets small receive buffers, which would limit
+            // throughput on a high-latency link.
             ChannelFuture connecting = new Bootstrap()
                     .group(loop.executor())
                     .channel(NioSocketChannel.class)
@@ -217,8 +221,8 @@ final class AgentTunnel {
         }
 
         /**
-         * Schedules the next check. The delay is randomly shortened by up to half, so that backends do not all
-         * reconnect at once.
+         * Schedules the next check for missing connections. The delay is randomly shortened by up to half, so that
+         * backends do not all reconnect at once.
          */
         private void pause() {
             check();

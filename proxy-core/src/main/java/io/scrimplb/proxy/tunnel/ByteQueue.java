@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class ByteQueue {
-    /** New bytes are appended to the last buffer if it holds less than this. */
+    /**
+     * While the last buffer in the queue holds fewer bytes than this, new bytes are merged into it instead of getting
+     * their own buffer.
+     */
     private static final int SHORT_BYTES = 4096;
 
     private final ArrayDeque<ByteBuf> buffers = new ArrayDeque<>(2);

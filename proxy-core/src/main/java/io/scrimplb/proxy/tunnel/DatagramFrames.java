@@ -22,25 +22,40 @@ import org.jspecify.annotations.Nullable;
  * sent promptly are dropped. Confined to the stream's event loop.
  */
 final class DatagramFrames extends ChannelInboundHandlerAdapter implements DatagramLink.Carrier {
-    /** The request method of a datagram stream. Older backends reject it, like any method other than CONNECT. */
+    /**
+     * The HTTP method that opens a tunnel stream for UDP. Older backends without UDP support refuse such a stream,
+     * because they accept only CONNECT.
+     */
     static final String METHOD = "CONNECT-UDP";
 
-    /** The header that carries the flow ID. */
+    /**
+     * The request header that identifies a UDP flow, so that the backend can recognise the flow when it resumes on a
+     * new stream.
+     */
     static final String FLOW_FIELD = "flow";
 
     /** Maximum number of bytes queued across all datagram streams in the process. */
     static final long ALL_WAITING_BYTES = MemoryBudget.DIRECT_BYTES / 16;
 
-    /** Maximum number of bytes queued per stream beyond its window. A longer queue would only add delay. */
+    /**
+     * Maximum number of bytes that may wait to be sent on one stream. Further datagrams are dropped, because a longer
+     * queue would only add delay.
+     */
     static final int MAX_WAITING_BYTES = 256 * 1024;
 
     /** Estimated object overhead of a queued datagram. */
     private static final int OVERHEAD_BYTES = 256;
 
-    /** A reserved length value that means that nothing is listening at the endpoint. */
+    /**
+     * Sent by the backend in place of a datagram's length, to report that nothing is listening on the application's
+     * port.
+     */
     private static final int UNREACHABLE = 0xffff;
 
-    /** A reserved length value that means that the next frame holds the address and port of the backend's socket. */
+    /**
+     * Sent by the backend in place of a datagram's length, to announce that the next frame is not a datagram. That
+     * frame holds the address and port from which the backend sends to the application.
+     */
     private static final int SOURCE = 0xfffe;
 
     private final Channel stream;
@@ -58,9 +73,11 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
     private @Nullable ByteBuf partial;
 
     /**
-     * Creates a handler that must be added first in the stream's pipeline.
+     * Creates the handler, which must be the first in the stream's pipeline.
      *
-     * @param onThisHost whether the peer is a backend on this host; source addresses from other hosts are ignored
+     * @param ofTunnel the memory limit for buffered datagrams, shared with other streams
+     * @param onThisHost whether the peer is a backend on this machine. Backends report the address of their UDP socket,
+     *     but the report is used only if this is true
      */
     DatagramFrames(Channel stream, ByteAllowance ofTunnel, boolean onThisHost) {
         this.onThisHost = onThisHost;
@@ -93,7 +110,7 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
         return true;
     }
 
-    /** Tells the load balancer the source address that the application sees. */
+    /** Tells the load balancer from which local address this backend sends the flow's datagrams to the application. */
     void sendSource(InetSocketAddress source) {
         byte[] host = source.getAddress().getAddress();
         int bytes = host.length + Short.BYTES;

@@ -11,7 +11,8 @@ public sealed interface Destination {
     Destination NONE = new Sockets(List.of());
 
     /**
-     * A listener for the source addresses of the UDP sockets that send to a destination. Called on the tunnel thread.
+     * Is notified when the backend opens or closes a UDP socket to the destination. Each call passes the socket's local
+     * address, which the destination sees as the sender. Called on the tunnel thread.
      */
     interface Sources {
         Sources IGNORED = new Sources() {};
@@ -22,7 +23,11 @@ public sealed interface Destination {
         default void closed(InetSocketAddress source) {}
     }
 
-    /** @param addresses the application's addresses, in the order in which they are tried */
+    /**
+     * An application that the backend reaches through a TCP or UDP socket.
+     *
+     * @param addresses the application's addresses, in the order in which they are tried
+     */
     record Sockets(List<InetSocketAddress> addresses, Sources sources) implements Destination {
         public Sockets(List<InetSocketAddress> addresses) {
             this(addresses, Sources.IGNORED);

@@ -25,7 +25,12 @@ final class Handover implements Runnable {
     /** The loops that have received tasks from this thread but have not been woken yet. */
     private final List<EventLoop> unwoken = new ArrayList<>();
 
-    /** Submits a task to a loop. Returns false if that loop has terminated, as during shutdown. */
+    /**
+     * Submits a task to the event loop {@code to}, but delays waking that loop until the calling loop, {@code from},
+     * has run its pending tasks.
+     *
+     * @return false if {@code to} has terminated, as during shutdown
+     */
     static boolean run(EventLoop from, EventLoop to, Runnable task) {
         if (from == to || !from.inEventLoop() || !(to instanceof AbstractEventExecutor other)) {
             return execute(to, task);

@@ -46,8 +46,8 @@ final class HubConnection extends TunnelConnection {
     }
 
     /**
-     * Returns the number that the backend assigned to this connection, or -1 if it is not known yet. A new connection
-     * with the same number replaces this connection.
+     * Returns the number by which the backend tells its parallel tunnel connections apart, or -1 if it has not sent the
+     * number yet. When the backend reconnects, the new connection replaces the one with the same number.
      */
     long slot() {
         return slot;
@@ -70,7 +70,9 @@ final class HubConnection extends TunnelConnection {
         return isDoubtful() ? Long.MAX_VALUE : streams().size() + recentBytes() / StreamWindow.FIRST_BYTES;
     }
 
-    /** Asks the backend to connect a stream to one of its endpoints. The connection must have room for it. */
+    /**
+     * Opens a stream and asks the backend to connect it to {@code target}. Call this only if {@code hasRoom()} is true.
+     */
     void open(TunnelStream stream, TunnelTarget target) {
         stream.target(target);
         int id = nextId;
@@ -96,7 +98,10 @@ final class HubConnection extends TunnelConnection {
         }
     }
 
-    /** Takes back the streams that the backend has not connected yet, so that they can be opened elsewhere. */
+    /**
+     * Removes and returns the streams that are still waiting for the backend to connect them. They have sent no data
+     * yet, so they can safely be retried on another tunnel connection.
+     */
     List<TunnelStream> takeConnecting() {
         List<TunnelStream> taken = new ArrayList<>();
         for (WireStream stream : List.copyOf(streams().values())) {
@@ -128,8 +133,8 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     long restMillis() {
-        // Do not suspend the timer while several PING and SETTINGS frames still count against the flood limit. Only
-        // timer ticks lower that count, so ordinary pings could otherwise add up to the limit.
+        // Keep the timer running until the count of recent PING and SETTINGS frames has dropped. Only timer ticks lower
+        // that count, so without them the backend's ordinary pings would add up and be mistaken for a flood.
         return backendRests && !retired && questions <= 1 ? REST_MILLIS : 0;
     }
 

@@ -10,13 +10,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The load balancer's state for one tunnel address: its connections, and the streams waiting for a connection. It
- * survives reconnects and backend restarts. Confined to the tunnel thread.
+ * The load balancer's end of the tunnel to one backend. It holds the tunnel's parallel connections, and the streams
+ * that are waiting for one. The same instance is used when the backend reconnects or restarts. Confined to the tunnel
+ * thread.
  */
 final class HubTunnel {
     /**
-     * Maximum number of connections, including replaced connections that still carry streams. Beyond this, the oldest
-     * is closed.
+     * Maximum number of connections from one backend. It leaves room for old connections that are still finishing their
+     * streams after a reconnect. At the limit, a new connection causes an older one to be closed.
      */
     static final int MAX_CONNECTIONS = 3 * TunnelConnection.SLOTS;
 
@@ -35,7 +36,7 @@ final class HubTunnel {
         this.datagrams = datagrams;
     }
 
-    /** Returns the allowance for datagrams queued in this tunnel's streams. May be called from any thread. */
+    /** Returns the memory limit shared by all UDP datagrams buffered for this tunnel. May be called from any thread. */
     ByteAllowance datagrams() {
         return datagrams;
     }
@@ -94,8 +95,9 @@ final class HubTunnel {
     }
 
     /**
-     * Retires a connection that the backend has replaced with a new one. Streams that are still connecting are reopened
-     * elsewhere. Established streams stay, because the old connection may only be slow rather than dead.
+     * Stops using an old connection for new streams. Streams that are still connecting are queued for another
+     * connection. Established streams stay where they are, because the old connection may only be slow rather than
+     * dead.
      */
     private void replaced(HubConnection old) {
         old.retire();

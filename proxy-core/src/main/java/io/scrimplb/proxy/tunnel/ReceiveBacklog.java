@@ -21,7 +21,7 @@ final class ReceiveBacklog implements Sweepable {
     private int sweepIndex = NOT_SWEPT;
 
     /**
-     * @param weight the number of bytes charged per buffered byte
+     * @param weight the factor by which the buffered bytes are multiplied when they are charged to the memory budget
      * @param cut aborts the stream
      */
     ReceiveBacklog(Loop loop, int weight, Runnable cut) {
@@ -35,7 +35,10 @@ final class ReceiveBacklog implements Sweepable {
         unread.take(others);
     }
 
-    /** Registers any remaining data with the memory budget. Call this after the handlers have finished reading. */
+    /**
+     * Makes the data that is still unread count against the memory budget. Call this after the channel's handlers have
+     * read as much as they want.
+     */
     void keepRest() {
         if (!unread.isEmpty() && sweepIndex == NOT_SWEPT) {
             loop.addToSweep(this);
@@ -87,7 +90,7 @@ final class ReceiveBacklog implements Sweepable {
         return true;
     }
 
-    /** The stream ends with the request or session that it belongs to. */
+    /** Does nothing. During a graceful shutdown, the stream is closed by the request or session that uses it. */
     @Override
     public void drain() {}
 

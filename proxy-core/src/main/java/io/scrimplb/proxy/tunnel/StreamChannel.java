@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamChannel extends AbstractChannel implements DuplexChannel, UnreadInput.Source {
     /**
-     * Consumed bytes are reported to the tunnel thread in batches of at least this size. That thread lets the sender
-     * continue once half a flow-control window has been reported. A batch must be smaller than that, or the sender
-     * could stall.
+     * How many bytes this channel consumes before it tells the tunnel thread, which then allows the peer to send more.
+     * Reporting in batches saves thread switches. The value must stay below half the flow-control window, or the peer
+     * could stall waiting for a window update.
      */
     private static final int REPORTED_BYTES = StreamWindow.FIRST_BYTES / 4;
 
@@ -61,7 +61,10 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     /** Number of buffers at the head of the write queue that have been passed to the tunnel thread. */
     private int passedOn;
 
-    /** Events to deliver after the unread bytes: end of input, a failure, or the closing of the stream. */
+    /**
+     * These three fields record how the stream has ended. The handlers are told only after they have read all buffered
+     * data.
+     */
     private boolean inputEnds;
 
     private @Nullable IOException failure;
@@ -70,16 +73,20 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     private boolean outputShutdown;
 
     /**
-     * Used on the load balancer's side. True if the stream was reused for another request, and the backend has not yet
-     * confirmed that the application sent no extra bytes after the previous response.
+     * True while the load balancer waits for the backend to confirm that this stream was safe to reuse for a new
+     * request. Data that arrives before the confirmation is left over from the previous response, and must not be taken
+     * for the new one.
      */
     private boolean unconfirmed;
 
-    /** On a backend, checks that no data from the application is waiting to be read. */
+    /**
+     * Tests that the application has sent no extra bytes since its last response, so that the stream is safe to reuse.
+     * Used only on a backend.
+     */
     private BooleanSupplier applicationIsQuiet = () -> true;
 
     /**
-     * @param unreadWeight the number of bytes charged to the memory budget per unread byte
+     * @param unreadWeight the factor by which unread bytes are multiplied when they are charged to the memory budget
      * @param opener starts opening the stream when the channel connects; called on the channel's event loop
      */
     StreamChannel(Loop loop, int unreadWeight, BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener) {
@@ -103,15 +110,21 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Returns whether flow control may be blocking the sender. This is possible with only a quarter of the window
-     * unread, because the sender is told about consumed data in batches and may not yet know that the rest is free.
+     * Returns whether so much data is unread that flow control may have stopped the peer from sending. A quarter of the
+     * window is enough for that. Window updates are sent in batches, so the peer may not yet know that the other three
+     * quarters are free.
      */
     @Override
     public boolean mayBlockSender() {
         return unread.bytes() >= StreamWindow.FIRST_BYTES / 4;
     }
 
-    /** Sets the check that must pass before a backend confirms that this stream may be reused for another request. */
+    /**
+     * Sets the check that a backend runs when the load balancer reuses this stream for another request.
+     *
+     * @param quiet returns true if reuse is safe, because the application is still connected and has sent no extra
+     *     bytes
+     */
     void confirmReuseIf(BooleanSupplier quiet) {
         applicationIsQuiet = quiet;
     }
@@ -175,6 +188,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
+     * Called when the underlying tunnel stream has closed.
+     *
      * @param cause the failure, or null if all input has arrived
      * @param aborted whether unread data should be discarded
      */
@@ -199,7 +214,11 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         streamClosed(new TunnelException("too much data is queued in its tunnel"), true);
     }
 
-    /** Removes buffers that were sent or discarded from the write queue. */
+    /**
+     * Completes the oldest pending writes, after the tunnel thread has sent or discarded their data.
+     *
+     * @param buffers the number of writes to complete
+     */
     void written(int buffers) {
         for (int i = 0; i < buffers; i++) {
             // Fetch the queue each time, because a listener may close the channel.
@@ -389,9 +408,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Returns the exception to report when connecting times out. If the stream had to wait for its tunnel, the
-     * exception reports a missing tunnel rather than an unresponsive endpoint. This allows the request to be queued for
-     * another attempt.
+     * Chooses the exception for a connect timeout. The endpoint is blamed only if the tunnel was working. Otherwise the
+     * exception says that the tunnel is down, which allows the request to be queued for another attempt.
      */
     private IOException late() {
         return stream != null && stream.hasBegunAtOnce()

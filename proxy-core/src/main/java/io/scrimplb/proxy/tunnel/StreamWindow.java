@@ -14,10 +14,16 @@ final class StreamWindow {
     /** Maximum window size, enough for 300 Mbit/s at a 100 ms round trip. */
     static final int MAX_BYTES = 4 * 1024 * 1024;
 
-    /** Allowance for thread scheduling on both sides, which dominates on a low-latency link. */
+    /**
+     * Added to the measured round-trip time to allow for thread scheduling at both ends of the tunnel. On a fast link,
+     * scheduling takes longer than the network does.
+     */
     private static final long THREADS_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** The total amount by which all windows in a process may grow. */
+    /**
+     * Limits the combined growth of all streams' flow-control windows, and thus the extra memory needed if their
+     * readers stall.
+     */
     static final class Budget {
         private static final int PART_OF_MEMORY = 8;
 
@@ -48,7 +54,11 @@ final class StreamWindow {
         return bytes;
     }
 
-    /** Records consumed bytes and returns the amount by which the window has grown. */
+    /**
+     * Records that the reader has consumed {@code count} bytes, and doubles the window if it is limiting throughput.
+     *
+     * @return the number of bytes added to the window, usually 0
+     */
     int read(int count, long roundTripNanos, long nowNanos) {
         readBytes += count;
         if (readBytes < bytes || closed) {
@@ -68,7 +78,10 @@ final class StreamWindow {
         return more;
     }
 
-    /** Returns the window's growth to the budget once the stream has no buffered data. May be called repeatedly. */
+    /**
+     * Shrinks the window to its initial size, and gives the difference back to the shared budget for other streams to
+     * use. Call this once the stream has no buffered data. May be called repeatedly.
+     */
     void close() {
         closed = true;
         budget.leftBytes += bytes - FIRST_BYTES;

@@ -94,13 +94,18 @@ public final class TunnelAgent implements AutoCloseable {
     }
 
     /**
-     * Sets the predicate that identifies admin addresses, which tunnels must not reach. It runs on the tunnel thread.
+     * Forbids connections to admin addresses, so that a load balancer cannot reach them through a tunnel.
+     *
+     * @param adminAddresses tests whether an address is an admin address; runs on the tunnel thread
      */
     public void refuseEndpoints(Predicate<InetSocketAddress> adminAddresses) {
         loops.dialer().refuse(adminAddresses);
     }
 
-    /** Returns whether a tunnel opened the given connection to an application. */
+    /**
+     * Returns whether this agent opened the TCP connection between the given addresses, to relay a tunnel stream to an
+     * application.
+     */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return loops.dialer().hasDialled(from, to);
     }

@@ -19,8 +19,8 @@ enum TunnelConnectError {
     }
 
     /**
-     * Converts the status with which a backend refused a stream to the exception that a direct connection would have
-     * produced. The status text is not put in the message, because it is untrusted input from another host.
+     * Converts a backend's error status into a connect exception, so that callers can handle it like the failure of a
+     * direct connection. The status is left out of the message, because it is untrusted input from another host.
      */
     static ConnectException failureOf(@Nullable CharSequence status) {
         if (status != null && SILENT.status.contentEquals(status)) {

@@ -23,8 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The base class for both sides of a tunnel connection. It handles data, flow control, resets and pings. A connection
- * without streams can "rest", which means that its timer stops and it sends no pings. Confined to the tunnel thread.
+ * The base class for both sides of a tunnel connection. It handles data, flow control, resets and pings. Confined to
+ * the tunnel thread.
+ *
+ * <p>A timer ticks twice a second to send pings and to detect a silent peer. A connection without streams may "rest",
+ * which means that it suspends those ticks and pings only occasionally.
  */
 abstract class TunnelConnection {
     /** Maximum number of streams per tunnel connection. */
@@ -36,7 +39,10 @@ abstract class TunnelConnection {
      */
     static final char SLOT_SETTING = 0xf5c0;
 
-    /** The setting by which a backend says that it needs no pings while a connection has no streams. */
+    /**
+     * A custom HTTP/2 setting with which a backend tells the load balancer that it may suspend its frequent pings while
+     * the connection has no streams.
+     */
     static final char RESTS_SETTING = 0xf5c8;
 
     /**
@@ -74,8 +80,8 @@ abstract class TunnelConnection {
     static final int UNREAD_TICKS = 240;
 
     /**
-     * The connection window, which far exceeds the sum of all stream windows so that stalled streams never block other
-     * streams.
+     * The flow-control window for the connection as a whole. It is so large that in practice only the per-stream
+     * windows limit the sender, so stalled streams do not block the others.
      */
     static final int CONNECTION_WINDOW_BYTES = 1 << 30;
 
@@ -101,7 +107,7 @@ abstract class TunnelConnection {
     private boolean resting;
     private Future<?> timer;
 
-    /** When the last ping was written. */
+    /** The value of {@code ticks} when the last ping was queued. */
     private int pingedAtTicks;
 
     private boolean goingAway;
@@ -192,8 +198,9 @@ abstract class TunnelConnection {
     }
 
     final void abort(WireStream stream) {
-        // The error code tells the peer what to do with data that it has not delivered yet. CONNECT_ERROR means deliver
-        // it, because the endpoint's last bytes may be useful. CANCEL means discard it, because the client has gone.
+        // The error code tells the peer what to do with the data that it still has buffered. A backend sends
+        // CONNECT_ERROR ("deliver it"), because the application's last bytes may be useful. A load balancer sends
+        // CANCEL ("discard it"), because the client has gone.
         stream.reset(backend ? Http2Error.CONNECT_ERROR : Http2Error.CANCEL);
     }
 
@@ -213,7 +220,10 @@ abstract class TunnelConnection {
         LingeringClose.reset(channel);
     }
 
-    /** Returns how long a connection without streams may suspend its ticks and pings, or 0 if it may not. */
+    /**
+     * Returns how long this connection's timer may sleep while there are no streams, or 0 if the timer must keep
+     * ticking at its normal rate.
+     */
     abstract long restMillis();
 
     private Future<?> plan(long millis) {
@@ -232,7 +242,7 @@ abstract class TunnelConnection {
         }
     }
 
-    /** Resumes ticking if the connection was idle. */
+    /** Restarts the regular timer ticks if they were suspended because the connection was idle. */
     final void wake() {
         if (resting && channel.isActive()) {
             resting = false;
@@ -241,7 +251,10 @@ abstract class TunnelConnection {
         }
     }
 
-    /** Pings an idle connection because a network failure is suspected. The peer has one second to respond. */
+    /**
+     * Tests an idle connection with a ping, because the network may have failed. If the peer does not answer within a
+     * second, the connection is treated as possibly broken.
+     */
     final void verify() {
         if (resting) {
             wake();
@@ -250,7 +263,10 @@ abstract class TunnelConnection {
         }
     }
 
-    /** Called every {@link #TICK_MILLIS}, except while the connection is idle. */
+    /**
+     * Sends a ping if one is due, and closes the connection if the peer has stopped responding or reading. Called every
+     * {@link #TICK_MILLIS}, except while the connection is idle.
+     */
     void tick() {
         recentBytes = resting ? 0 : recentBytes / 2;
         ticks++;

@@ -24,14 +24,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the tunnels that terminate at a load balancer. The caller assigns each backend a {@link TunnelAddress} and
- * passes in the connections that backends open. A connection attempt through a tunnel that is down waits for the tunnel
- * until it times out. The tunnel thread starts on first use. Thread-safe; only {@link #close} blocks.
+ * Manages the load balancer's end of all tunnels. The caller assigns each backend a synthetic {@link TunnelAddress},
+ * and passes in the connections that the backend opens. When the proxy connects to that address, it gets a stream
+ * through the backend's tunnel. If the tunnel is down, the attempt waits for it, up to the connect timeout.
+ *
+ * <p>All tunnels run on one thread, which starts on first use. Thread-safe; only {@link #close} blocks.
  */
 public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     /**
-     * Maximum number of tunnel connections that may wait for their backend's announcement. Until the announcement
-     * arrives, the backend has no tunnel address. If the limit is exceeded, the oldest waiting connection is closed.
+     * Maximum number of tunnel connections from backends that are not known yet. A backend may connect before its
+     * announcement arrives through the cluster, and the connection then has to wait. At the limit, the oldest waiting
+     * connection is closed.
      */
     static final int MAX_EARLY = 128;
 
@@ -73,14 +76,18 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         this(EARLY);
     }
 
-    /** @param earlyLimit how long a connection waits for its backend's address */
+    /**
+     * @param earlyLimit how long a connection from a backend that is not known yet may wait for {@code bind} to
+     *     register that backend
+     */
     TunnelHub(Duration earlyLimit) {
         this.earlyLimit = earlyLimit;
     }
 
     /**
-     * Assigns a tunnel address to a backend. If another backend had this address, such as a process that is being
-     * replaced, its connections finish their streams but get no new ones.
+     * Routes connections to {@code address} through the given backend's tunnel. The address may be taken over from
+     * another backend, such as a process that is being replaced. That backend finishes its open streams but gets no new
+     * ones.
      *
      * @param backend the backend's identity, as in {@link #accept}
      */
@@ -115,7 +122,8 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /**
-     * Takes over a connection opened by a backend. It is not read until the backend has an address.
+     * Takes over a tunnel connection that a backend has opened. The connection is not used until {@code bind} has
+     * assigned the backend an address.
      *
      * @param backend the backend's identity, which the caller has verified
      * @param channel an unregistered NIO channel that is not reading and has only TLS handlers
@@ -205,7 +213,11 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         return tunnel == null ? 0 : tunnel.ready();
     }
 
-    /** The real addresses of the tunnel to a host. Empty while it is down. */
+    /**
+     * Returns the real IP addresses at both ends of a backend's tunnel, or empty if the tunnel is down.
+     *
+     * @param host the backend's synthetic tunnel address
+     */
     public Optional<Ends> ends(InetAddress host) {
         return Optional.ofNullable(tunnels.get(host))
                 .filter(tunnel -> tunnel.ready() > 0)
@@ -242,7 +254,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         };
     }
 
-    /** Returns false if the hub is closed. */
+    /** Submits a task to the tunnel thread. Returns false if the hub is closed. */
     private boolean run(Runnable task) {
         try {
             loop().execute(task);

@@ -19,7 +19,10 @@ import java.util.function.IntConsumer;
  * tunnel thread.
  */
 final class TunnelReader {
-    /** Maximum size of a frame other than DATA. Tunnel heads have only a few short fields. */
+    /**
+     * Maximum size of any frame other than DATA. It can be small, because the HEADERS frames in a tunnel have only a
+     * few short fields.
+     */
     static final int MAX_CONTROL_BYTES = 1024;
 
     /** Maximum number of consecutive empty DATA frames. */
@@ -55,9 +58,9 @@ final class TunnelReader {
     private boolean stopped;
 
     /**
-     * @param backend whether this side is the backend, which receives the preface
-     * @param marked called with the stream ID of a frame that has the {@link TunnelWriter#REUSE_MARK}, before its data
-     *     is delivered
+     * @param backend whether this side is the backend, which expects the HTTP/2 connection preface
+     * @param marked receives the stream ID whenever a DATA frame has the {@link TunnelWriter#REUSE_MARK} flag; called
+     *     before the frame's data is delivered
      */
     TunnelReader(boolean backend, Http2FrameListener listener, Receiver receiver, IntConsumer marked) {
         this.marked = marked;
@@ -132,7 +135,11 @@ final class TunnelReader {
         return (frame.getByte(4) & flag) != 0;
     }
 
-    /** @param fault describes the invalid input, for the error message */
+    /**
+     * Throws an HTTP/2 protocol error unless {@code valid} is true.
+     *
+     * @param fault what the peer sent, for the error message, such as "an invalid preface"
+     */
     static void require(boolean valid, String fault) throws Http2Exception {
         if (!valid) {
             throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "it has sent %s", fault);

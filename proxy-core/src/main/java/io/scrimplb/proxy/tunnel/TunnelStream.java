@@ -8,12 +8,15 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The part of a stream that runs on the tunnel thread. {@link StreamChannel} is its counterpart on the event loop. */
+/**
+ * The half of a tunnel stream that runs on the tunnel thread. The other half, {@link StreamChannel}, runs on the event
+ * loop of the request that uses the stream. This class passes data and events between the two threads.
+ */
 final class TunnelStream {
     private final StreamChannel channel;
     private final EventLoop tunnels;
 
-    /** Null until the stream has been assigned to a connection. */
+    /** The underlying HTTP/2 stream, or null while this stream is waiting for a tunnel connection. */
     private volatile @Nullable WireStream wire;
 
     private @Nullable ByteQueue arrived;
@@ -54,7 +57,10 @@ final class TunnelStream {
         }
     }
 
-    /** Reports that the channel's handlers have consumed the given number of bytes. */
+    /**
+     * Reports that the channel's handlers have consumed the given number of bytes, so that flow control can let the
+     * peer send more.
+     */
     void read(int bytes) {
         ask(() -> {
             WireStream at = wire;
@@ -65,8 +71,8 @@ final class TunnelStream {
     }
 
     /**
-     * Sets the {@link TunnelWriter#REUSE_MARK} on the next DATA frame. Does nothing if earlier bytes are still waiting
-     * to be sent.
+     * Flags the next DATA frame with {@link TunnelWriter#REUSE_MARK}, to show the peer where a new request or response
+     * starts on a reused stream. Does nothing if older bytes are still queued, because the flag would land on those.
      */
     void mark() {
         ask(() -> {
@@ -87,7 +93,11 @@ final class TunnelStream {
         });
     }
 
-    /** @param resets whether the peer should see the close as a failure */
+    /**
+     * Closes the stream because its channel has closed.
+     *
+     * @param resets whether the peer should see a failure rather than a normal end
+     */
     void close(boolean resets) {
         ask(() -> channelClosed(resets));
     }
@@ -179,8 +189,8 @@ final class TunnelStream {
     }
 
     /**
-     * Detaches this stream from its HTTP/2 stream, so that it can wait for a new one. Only allowed while {@link
-     * #isConnecting} is true.
+     * Detaches this stream from its tunnel connection, so that it can be retried on another one. Only allowed while
+     * {@link #isConnecting} is true.
      */
     void leave() {
         WireStream at = wire;
@@ -215,8 +225,8 @@ final class TunnelStream {
     }
 
     /**
-     * Delivers the buffered bytes to the channel. Called only once per read from the tunnel, because it wakes up
-     * another thread.
+     * Passes the bytes received so far to the channel's event loop. This wakes another thread, so it is done after a
+     * whole read from the tunnel's socket rather than for each frame.
      */
     void passOn() {
         ByteQueue bytes = arrived;
@@ -226,7 +236,10 @@ final class TunnelStream {
         }
     }
 
-    /** Notifies the channel that the next bytes arrived in a frame with the {@link TunnelWriter#REUSE_MARK}. */
+    /**
+     * Tells the channel that the peer has flagged the start of a new request or response with {@link
+     * TunnelWriter#REUSE_MARK}. Bytes received before the flag are delivered first.
+     */
     void marked() {
         passOn();
         tell(channel::marked);
@@ -245,10 +258,10 @@ final class TunnelStream {
     }
 
     /**
-     * Called when the stream has ended. Only the first call has an effect.
+     * Tells the channel that the stream has ended. Only the first call has an effect.
      *
-     * @param cause the error that the channel reports, unless all input has arrived
-     * @param aborted whether the channel should report the error immediately and discard unread data
+     * @param cause the error to report; ignored if the peer had finished sending and {@code aborted} is false
+     * @param aborted whether the channel should discard unread data and report the error immediately
      */
     void ended(IOException cause, boolean aborted) {
         if (!closed) {

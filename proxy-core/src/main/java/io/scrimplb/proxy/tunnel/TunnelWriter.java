@@ -61,7 +61,7 @@ final class TunnelWriter {
     private @Nullable ByteBuf control;
 
     /**
-     * The future of the write that contained the last ping, or null while that ping is still queued in {@link
+     * Completes when the latest ping has been written to the socket. Null while that ping is still queued in {@link
      * #control}.
      */
     private @Nullable ChannelFuture pingWrite;

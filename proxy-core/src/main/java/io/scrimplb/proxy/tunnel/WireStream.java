@@ -17,7 +17,10 @@ final class WireStream {
     final TunnelConnection connection;
     final StreamWindow window;
 
-    /** Null while a backend connects to the application, and after the stream is closed. */
+    /**
+     * The receiver of this stream's data and events. It is null while a backend is still connecting to the application,
+     * and after the stream has closed.
+     */
     @Nullable
     TunnelStream owner;
 
@@ -28,15 +31,16 @@ final class WireStream {
     boolean marksNextFrame;
 
     /**
-     * Whether this side has flagged the stream as reused for another request, and is waiting for the peer to send the
-     * flag back. A load balancer ignores the flag at any other time.
+     * True while the load balancer waits for the backend to confirm that this stream is safe to reuse for another
+     * request. The backend confirms by echoing the {@code REUSE_MARK} flag. At any other time, the load balancer
+     * ignores that flag.
      */
     boolean expectsMark;
 
     private final ArrayDeque<ByteBuf> unsent = new ArrayDeque<>(2);
     private long unsentBytes;
 
-    /** The number of sent buffers that have not yet been reported to the owner. */
+    /** The number of buffers that have been sent since the channel was last told to complete its writes. */
     private int sentBuffers;
 
     /**
@@ -90,12 +94,20 @@ final class WireStream {
         proceed();
     }
 
-    /** Returns the number of queued bytes that fit in the send window. */
+    /**
+     * Returns how many of the queued bytes flow control allows to be sent now.
+     *
+     * @param firstWindow the initial window size from the peer's settings
+     */
     long sendable(int firstWindow) {
         return Math.max(0, Math.min(unsentBytes, firstWindow + credit));
     }
 
-    /** Moves {@link #sendable} bytes into a frame. Call {@link #proceed} after the last frame of the stream's turn. */
+    /**
+     * Moves queued data into a DATA frame. Call {@link #proceed} after filling the last frame of a batch.
+     *
+     * @param bytes the amount to move, at most {@link #sendable}
+     */
     void moveTo(ByteBuf frame, int bytes) {
         credit -= bytes;
         unsentBytes -= bytes;
@@ -116,8 +128,8 @@ final class WireStream {
     }
 
     /**
-     * Reports sent buffers to the owner. Then schedules the remaining data or, if there is none, sends a pending
-     * END_STREAM.
+     * Takes the next step in sending. It tells the channel which writes have completed, and schedules any remaining
+     * data. If no data remains and the output has been shut down, it sends END_STREAM.
      */
     void proceed() {
         dropSent();

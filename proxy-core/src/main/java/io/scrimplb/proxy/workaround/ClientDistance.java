@@ -14,15 +14,15 @@ package io.scrimplb.proxy.workaround;
  */
 public final class ClientDistance {
     /**
-     * The round-trip time below which a client counts as near. At such latencies the initial window allows more than
-     * 250 Mbit/s, and measurements mostly reflect scheduling delays.
+     * A client with a shorter round-trip time than this never gets a larger flow-control window. The initial window
+     * already lets it upload at more than 250 Mbit/s, and such short measurements mostly reflect thread scheduling.
      */
     private static final long NEAR_NANOS = 2_000_000;
 
     /**
-     * Determines how many round trips must be measured before a client counts as distant. The number is (this value /
-     * round-trip time) squared: 3 at 50 ms, 19 at 20 ms, or 289 at 5 ms. Short times need more evidence, because they
-     * may be caused by a busy machine rather than by distance.
+     * Controls how many round trips must be measured before a client counts as distant. A short delay needs more
+     * measurements, because its cause may be a busy machine rather than distance. The number needed is (this value /
+     * round-trip time) squared: 3 at 50 ms, 19 at 20 ms, and 289 at 5 ms.
      */
     private static final double CERTAIN_NANOS = 85_000_000;
 
@@ -33,7 +33,10 @@ public final class ClientDistance {
     private long roundBeganNanos;
     private long roundBytes;
 
-    /** The client's remaining window at the start of the current round. Negative before the first round. */
+    /**
+     * How many bytes flow control still allowed the client to send when the current round-trip measurement began.
+     * Negative before the first measurement.
+     */
     private int creditBytes = -1;
 
     private boolean far;
@@ -62,7 +65,7 @@ public final class ClientDistance {
         creditBytes = windowBytes;
     }
 
-    /** Whether the upload should get a larger window. */
+    /** Returns whether the client is so far away that its upload should get a larger flow-control window. */
     public boolean isFar() {
         return far;
     }

@@ -15,8 +15,9 @@ import java.util.stream.Stream;
  */
 public final class GitPushDetector {
     /**
-     * The user agent of the exact Git version in Debian 12. It stands in for the libcurl version, which Git does not
-     * send. Other versions are not matched, because their libcurl may not fall back to HTTP/1.1 when asked.
+     * The user agent of Git in Debian 12. The bugs are in libcurl, but Git does not send its libcurl version, so the
+     * exact Git version is matched instead. Other versions are left alone, because they may not fall back to HTTP/1.1
+     * when asked.
      */
     private static final String AGENT = "git/2.39.5";
 

@@ -33,16 +33,21 @@ public final class GoAwayTiming {
         }
     }
 
-    /** Returns whether to send the GOAWAY just before a response head, given the number of open streams. */
+    /**
+     * Returns whether to send the GOAWAY just before the response that is about to be written. This is the case for a
+     * browser's only outstanding response, because the browser is then least likely to be starting another request.
+     *
+     * @param streams the number of open streams on the connection
+     */
     public boolean precedesResponse(int streams) {
         return browser && streams == 1;
     }
 
     /**
-     * Returns whether the GOAWAY must be sent now. For browsers, it is held back for a limited time from the first
-     * call, in the hope of sending it just before a response.
+     * Returns whether the GOAWAY can be put off no longer. For a browser, it is delayed for a limited time, in the hope
+     * of sending it just before a response. The first call starts that time.
      *
-     * <p>A new connection always gets time for its first request, which some clients would not send after a GOAWAY.
+     * <p>An unused connection always gets time for its first request, which some clients would not send after a GOAWAY.
      *
      * @param used whether the connection has carried a request
      * @param idleNanos how long the connection has had no open stream, or 0 if a stream is open

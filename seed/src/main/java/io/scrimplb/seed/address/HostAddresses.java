@@ -30,8 +30,9 @@ import java.util.stream.Stream;
 /** The IP addresses of this machine. Reads the interfaces on every call, which takes well under a millisecond. */
 public final class HostAddresses {
     /**
-     * A dummy destination for finding the source address of this host's default route. It is reserved for documentation
-     * and is on no local network, so connecting a UDP socket to it selects the default route. No packet is sent.
+     * An address outside any local network, used to find this host's outgoing address. Connecting a UDP socket to it
+     * makes the kernel pick the default route's source address, without sending a packet. It is reserved for
+     * documentation.
      */
     private static final String FAR_IPV4 = "192.0.2.1";
 
@@ -210,9 +211,11 @@ public final class HostAddresses {
     }
 
     /**
-     * Reorders an interface's addresses so that, within each address family, the host's permanent address comes before
-     * a floating virtual IP. IPv4 addresses are reversed, because Java lists the most recently added one first.
-     * Deprecated IPv6 addresses are moved to the end.
+     * Sorts an interface's addresses so that the host's own address comes before a virtual IP, which may move to
+     * another host.
+     *
+     * <p>A virtual IPv4 address is added later, and Java lists the newest first, so the IPv4 order is reversed. A
+     * virtual IPv6 address is recognized by being marked as deprecated.
      *
      * @param deprecated the IPv6 addresses that the kernel avoids as source addresses, as 32 hex digits each
      */

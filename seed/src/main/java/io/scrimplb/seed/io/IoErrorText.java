@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * apparent only from their class.
  */
 public final class IoErrorText {
-    /** Ends the search if the causes form a loop. */
+    /** How many nested causes of an exception to examine. The limit guards against circular chains. */
     private static final int MAX_CAUSES = 10;
 
     private static final String UNKNOWN_HOST = "the host name is not known";

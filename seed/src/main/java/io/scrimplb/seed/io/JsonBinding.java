@@ -100,7 +100,8 @@ public final class JsonBinding {
     }
 
     /**
-     * Returns a binding that represents a type by another one, such as an address by a string. This takes precedence over the rules above.
+     * Returns a binding with a custom conversion, which stores values of {@code type} as values of {@code form}. For
+     * example, an address can be stored as a string. The conversion overrides the built-in rules.
      *
      * @param form a type that the binding can already convert
      * @param reader may throw any exception to refuse a value
@@ -144,9 +145,9 @@ public final class JsonBinding {
     }
 
     /**
-     * Reads a value from a text whose size the caller has limited.
+     * Parses JSON text into a value of {@code type}. The caller must limit the size of the text.
      *
-     * @throws JsonBindingException if the text is not JSON, and as {@link #fromTree}
+     * @throws JsonBindingException if the text is not JSON, or for the same reasons as {@link #fromTree}
      */
     public <T> T fromText(String json, Class<T> type) {
         try {
@@ -521,7 +522,10 @@ public final class JsonBinding {
             return value.isTextual() ? value.textValue().isEmpty() : value.asDouble() == 0;
         }
 
-        /** Returns the JSON that an absent field stands for. */
+        /**
+         * Returns the default for this field when it is missing from the JSON, such as false or an empty list. Throws
+         * if the field is required.
+         */
         JsonNode whenAbsent(boolean zeroForAbsent) {
             Class<?> declared = field.getType();
             if (declared == Optional.class) {

@@ -67,7 +67,10 @@ public final class JsonBindingException extends IllegalArgumentException {
         return detail;
     }
 
-    /** Returns the same error as seen from the enclosing object or array. */
+    /**
+     * Returns a copy with {@code parent} prepended to the field's path, so that {@code name} becomes {@code
+     * entry.name}, for example.
+     */
     JsonBindingException withParent(String parent) {
         String separator = field.isEmpty() || field.startsWith("[") ? "" : ".";
         return new JsonBindingException(parent + separator + field, kind, detail, getCause());

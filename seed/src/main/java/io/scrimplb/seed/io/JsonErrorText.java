@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Translates a JSON syntax error into a one-line message for end users. */
 public final class JsonErrorText {
-    /** A character in a message of the parser, such as {@code ('}' (code 125))}. */
+    /** Matches Jackson's complaint about an unexpected character, and captures that character. */
     private static final String CHARACTER = "Unexpected character \\('(.)' \\(.*?\\)\\)";
 
     private static final String BRACKET = ".*line: (\\d+), column: (\\d+)]\\).*";

@@ -10,8 +10,8 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
  */
 public final class JsonLimits {
     /**
-     * Token limit for one application's settings. Real settings stay well below it: a list of IP networks that fills
-     * the maximum document length needs only half as many tokens.
+     * Maximum number of JSON tokens in one application's settings. Even settings that are filled to their size limit
+     * with IP networks need only half as many.
      */
     public static final int SETTINGS_TOKENS = 4_096;
 

@@ -12,8 +12,11 @@ import java.util.Optional;
 import javax.naming.NamingException;
 
 /**
- * Reads seeds from DNS. Takes the SRV records of {@code _scrimp._tcp.NAME}, or of NAME itself if that starts with an
- * underscore, sorted by priority. If there are none, takes all A and AAAA addresses of NAME, with the configured port.
+ * Reads seeds from the DNS records of a configured NAME.
+ *
+ * <p>It first looks for SRV records at {@code _scrimp._tcp.NAME} and sorts them by priority. If there are none, it uses
+ * the A and AAAA records of NAME with the configured port. A NAME that starts with an underscore is taken as the
+ * complete SRV name and has no such fallback.
  */
 final class DnsSeedProvider implements SeedProvider {
     private static final int MAX_RECORDS = 100;

@@ -13,7 +13,7 @@ import java.util.TreeSet;
 
 /** Creates seed providers from their configuration. Only the classes of the chosen type are loaded. */
 public final class SeedProviders {
-    /** The types, each with the keys that it allows in {@code provider-config}, in alphabetical order. */
+    /** Maps each provider type to the keys that its {@code provider-config} may contain, in alphabetical order. */
     public static final Map<String, List<String>> KEYS = Map.of(
             "dns", List.of("name", "port"),
             "dummy", List.of(),

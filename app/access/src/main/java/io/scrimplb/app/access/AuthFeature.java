@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates {@link AuthFilters} lazily when a spec first needs them, so that no threads are started or classes loaded
- * before then. Thread-safe.
+ * Enforces the passwords and logins that protect applications. The work is done by {@link AuthFilters}, which is
+ * created on first use, so a load balancer without authentication neither loads its classes nor starts its threads.
+ * Thread-safe.
  */
 public final class AuthFeature implements Feature {
 
@@ -36,7 +37,10 @@ public final class AuthFeature implements Feature {
         });
     }
 
-    /** Replaces the {@code auth} filter descriptions produced by the registry with executable filters. */
+    /**
+     * Returns {@code spec} with working authentication filters. The incoming spec contains only the settings of each
+     * {@code auth} filter, which the proxy cannot run.
+     */
     public synchronized ProxySpec bind(ProxySpec spec) {
         if (filters == null && !closed && spec.upstreams().stream().anyMatch(AuthFeature::isGuarded)) {
             filters = new AuthFilters(context.get());
@@ -58,8 +62,8 @@ public final class AuthFeature implements Feature {
     }
 
     /**
-     * Does nothing. This process keeps serving its remaining clients after handing over to a successor, and must still
-     * authenticate them.
+     * Does nothing. When a new process takes over the ports, this process still serves its open connections and must
+     * keep authenticating their requests.
      */
     @Override
     public void release() {}

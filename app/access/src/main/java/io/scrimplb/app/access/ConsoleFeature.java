@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the console login and serves the console on its own domain. The domain support is loaded only once a spec
- * contains the console's route. Thread-safe.
+ * Lets users log in to the web console, and serves the console at {@code console.domain} if that is configured. The
+ * classes for serving that domain are loaded on first use. Thread-safe.
  */
 public final class ConsoleFeature implements Feature {
     private final Supplier<Optional<ConsoleConfig>> config;
@@ -35,7 +35,7 @@ public final class ConsoleFeature implements Feature {
 
     /**
      * @param pages supplies the admin pages; not called until all features have been opened
-     * @param bindAgain binds the proxy's current spec again and applies the result
+     * @param bindAgain updates the proxy, which calls {@code bind} again and thereby rebuilds the console's filters
      */
     ConsoleFeature(
             Supplier<LoadBalancerConfig> settings,
@@ -93,8 +93,8 @@ public final class ConsoleFeature implements Feature {
     }
 
     /**
-     * Does nothing, because this process keeps serving the console to its remaining clients after handing over to a
-     * successor.
+     * Does nothing. When a new process takes over the ports, this process must keep serving the console on its open
+     * connections.
      */
     @Override
     public void release() {}

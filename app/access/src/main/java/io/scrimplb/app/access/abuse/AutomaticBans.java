@@ -28,7 +28,7 @@ final class AutomaticBans {
      */
     private static final int CLIENTS = 16_384;
 
-    /** Bans within this interval are batched into one message and one disk write. */
+    /** How long to collect new bans before applying them, so that they share one cluster message and one disk write. */
     private static final Duration BATCH_DELAY = Duration.ofMillis(500);
 
     private static final Logger log = LoggerFactory.getLogger(AutomaticBans.class);
@@ -38,7 +38,10 @@ final class AutomaticBans {
     private final LongSupplier nanoTime;
     private final TokenBuckets failures;
 
-    /** Prevents an attacker from choosing an address that hashes to another client's bucket. */
+    /**
+     * A random value mixed into the hash of each client address. Without it, an attacker could pick an address that
+     * shares another client's failure counter.
+     */
     private final long salt = new SplittableRandom().nextLong();
 
     private final Queue<Network> due = new ConcurrentLinkedQueue<>();
@@ -53,8 +56,8 @@ final class AutomaticBans {
 
     void failed(InetAddress client, AutoBanConfig rule) {
         Network network = Network.of(client, Network.BITS).ofClient();
-        // Include the time of the client's last ban or unban in the key of its failure counter. After a ban or unban,
-        // the client then starts with a fresh counter.
+        // A client must start with zero failures after each ban or unban. To get a fresh counter, make the time of that
+        // ban or unban part of the counter's key.
         long round = store.table().find(network, true).map(Ban::stampMillis).orElse(0L);
         long key = SplitMix.mix(SplitMix.mix(SplitMix.mix(salt + network.high()) + network.low()) + round);
         long interval = rule.period().toNanos() / rule.failures();

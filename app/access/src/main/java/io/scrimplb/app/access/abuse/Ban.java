@@ -10,14 +10,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * The ban state of one network, which is the longest ban issued since its last unban. An unban is stored as a ban that
- * has already expired. All times come from the {@link io.scrimplb.app.core.peers.HybridClock}.
+ * Records whether a network is banned, and until when. If a network is banned several times, the ban that ends last
+ * wins. An unban cancels all earlier bans, and is stored as a ban that has already expired. All times come from the
+ * {@link io.scrimplb.app.core.peers.HybridClock}.
  *
  * @param automatic whether the ban was caused by failed logins. A network can have both an automatic and a manual ban
  * @param stampMillis the time of the latest ban or unban
  * @param untilSeconds when the ban expires; 0 for an unban
- * @param keepSeconds when the entry may be discarded. It is kept at least as long as any ban that it replaced, so that
- *     a stale copy cannot revive that ban
+ * @param keepSeconds when this record may be discarded. An unban is kept at least as long as the ban it cancelled, or
+ *     an outdated load balancer could bring that ban back
  * @param liftedMillis the time of the latest unban; 0 if none is known
  */
 public record Ban(
@@ -26,13 +27,15 @@ public record Ban(
     static final long FOR_EVER = 0xffff_ffffL;
 
     /**
-     * Number of {@code long} words in a packed entry. Two hold the address, one holds the timestamp, kind and prefix
-     * length, one holds {@code untilSeconds} and {@code keepSeconds}, and the last holds {@code liftedMillis}.
+     * Number of array elements that one ban takes when it is packed into a {@code long[]}. They hold, in order: the
+     * address (two elements); the timestamp, automatic flag and prefix length; {@code untilSeconds} and {@code
+     * keepSeconds}; and {@code liftedMillis}.
      */
     static final int WORDS = 5;
 
     /**
-     * Number of words in a packed entry without {@code liftedMillis}, as used in a {@link BanShard}.
+     * Number of {@code long} values per ban in a {@link BanShard}, which saves memory by storing the rarely needed
+     * {@code liftedMillis} separately.
      */
     static final int SHORT_WORDS = 4;
 
@@ -62,7 +65,10 @@ public record Ban(
         return untilSeconds > nowSeconds;
     }
 
-    /** Combines two entries for the same network, in either order. Only an unban shortens a ban. */
+    /**
+     * Merges this record with another for the same network. The later expiry time wins, except that a ban issued before
+     * the latest unban is ignored. Swapping the two records gives the same result.
+     */
     Ban merge(Ban other) {
         long lifted = Math.max(liftedMillis, other.liftedMillis);
         return new Ban(

@@ -33,7 +33,10 @@ final class BanShard implements TableStorage.Shard<Ban> {
     private final long[] liftedMillis;
     private final long digest;
 
-    /** The prefix lengths used in this shard. IPv4 lengths are offset by {@link Network#BITS}. */
+    /**
+     * One bit for each network prefix length that occurs in this shard, so that address lookups can skip all other
+     * lengths. To keep IPv4 apart from IPv6, {@link Network#BITS} is added to the IPv4 lengths.
+     */
     private final BitSet lengths = new BitSet();
 
     /** @param packed entries in the format of {@link Ban#pack} */
@@ -137,9 +140,9 @@ final class BanShard implements TableStorage.Shard<Ban> {
 
     /**
      * Returns a shard with the changes merged in, or this instance if nothing changes. If the shard overflows, the
-     * oldest expired entries are evicted first.
+     * oldest expired bans are evicted first.
      *
-     * @param forgetSeconds entries whose retention ends by this time are dropped
+     * @param forgetSeconds a cutoff time; bans whose {@code keepSeconds} is at or before it are dropped
      */
     BanShard merge(List<Ban> changes, long nowSeconds, long forgetSeconds) {
         Map<Network, Ban> sorted = new TreeMap<>();
@@ -167,7 +170,10 @@ final class BanShard implements TableStorage.Shard<Ban> {
         return Arrays.equals(merged, before) ? this : new BanShard(merged);
     }
 
-    /** Appends entries, and returns the new size of the target. */
+    /**
+     * Appends a range of packed bans from {@code source} to {@code target}, skipping those that need not be kept beyond
+     * {@code forgetSeconds}. Returns the new number of bans in {@code target}.
+     */
     private static int copy(long[] source, int from, int to, long[] target, int targetSize, long forgetSeconds) {
         int size = targetSize;
         for (int i = from; i < to; i++) {

@@ -42,7 +42,10 @@ final class BanStore implements TableStorage<Ban> {
     /** How long an operator's request waits for the load balancers to confirm that a change is on disk. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(5);
 
-    /** Interval for refreshing the cached time while there are bans. */
+    /**
+     * How often to update {@code nowSeconds}, the cached time used to check whether a ban has expired. Updates stop
+     * while the table is empty.
+     */
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /**
@@ -51,7 +54,7 @@ final class BanStore implements TableStorage<Ban> {
      */
     private static final Duration FETCHED_SAVE_DELAY = Duration.ofSeconds(1);
 
-    /** The first line of a file. */
+    /** The first line of each ban file, which identifies the format version. */
     private static final String FORMAT = "bans 2\n";
 
     private final Worker worker;
@@ -172,10 +175,11 @@ final class BanStore implements TableStorage<Ban> {
     }
 
     /**
-     * Creates the entry for a new ban or unban, merged with the known entry for that network.
+     * Builds the record for banning or unbanning {@code network} now, merged with any existing record for it. Does not
+     * store the result.
      *
      * @param length the duration of the ban; zero for an unban, empty for a permanent ban
-     * @param remembered the minimum time to keep the entry after it expires
+     * @param remembered the minimum time to keep the record after the ban has ended
      */
     Ban decide(Network network, boolean automatic, Optional<Duration> length, Duration remembered) {
         Optional<Ban> known = table.find(network, automatic);
@@ -188,8 +192,8 @@ final class BanStore implements TableStorage<Ban> {
     }
 
     /**
-     * Stores bans and unbans locally and replicates them. A load balancer counts as having stored them only if it
-     * confirms every batch.
+     * Stores bans and unbans locally, and sends them to the other load balancers. The result tells which load balancers
+     * have confirmed storing all of them.
      */
     CompletableFuture<Replication> write(List<Ban> decisions) {
         List<Ban> bans = decisions.stream()

@@ -15,9 +15,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * An immutable table of all bans, including expired bans that are still retained. The table is sharded, so that a
- * change copies, saves and compares only the affected shards. Operator bans are distributed by hash. Automatic bans are
- * confined to the last shard, so they cannot evict operator bans.
+ * An immutable table of all bans, including expired bans that have not been discarded yet. It is split into shards, so
+ * that a change copies and saves only a small part of it.
+ *
+ * <p>Bans issued by an operator are spread over the shards by address hash. Automatic bans for failed logins have the
+ * last shard to themselves, so an attacker who triggers many of them cannot evict the operator's bans.
  */
 final class BanTable {
     static final int OPERATOR_SHARDS = 16;

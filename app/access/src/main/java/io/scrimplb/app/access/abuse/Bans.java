@@ -36,7 +36,10 @@ import org.slf4j.LoggerFactory;
 public final class Bans implements Feature {
     public static final Descriptor BANS = new Descriptor("scrimp_bans", "Addresses and networks that are banned.");
 
-    /** Maximum number of active operator bans. This leaves room in the shards for 40,000 expired entries. */
+    /**
+     * Maximum number of active bans that operators can issue. The ban table holds 40,000 more, to leave room for unbans
+     * and expired bans.
+     */
     public static final int MAX_BANS = 120_000;
 
     /**
@@ -125,11 +128,11 @@ public final class Bans implements Feature {
     }
 
     /**
-     * Counts a failed login for {@code auto-ban}. Never blocks, and may be called from any thread, including an event
-     * loop.
+     * Counts a failed login towards an automatic ban of the client. Never blocks, and may be called from any thread,
+     * including an event loop.
      *
-     * <p>Do not call this for a login configured by a tenant. A ban applies to all applications, so the tenant could
-     * lock out any client.
+     * <p>Call this only for authentication that the operator configured. A ban covers all applications, so a tenant
+     * could otherwise provoke failures at its own site to lock visitors out of every other site.
      *
      * @param client the client address as seen by the request's filters
      */

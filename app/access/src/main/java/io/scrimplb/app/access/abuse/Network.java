@@ -44,7 +44,7 @@ public record Network(long high, long low, int length) implements Comparable<Net
 
     private static final int WIDEST_IPV6 = 16;
 
-    /** Matches a run of two or more zero groups, unless a longer run follows. */
+    /** Finds the longest run of two or more zero groups in an IPv6 address, which is the part to abbreviate as "::". */
     private static final Pattern ZEROS = Pattern.compile("(?:^|:)(0(?::0)+)(?::|(?=/)|$)(?!.*\\b\\1:0\\b)");
 
     public Network {
@@ -110,8 +110,8 @@ public record Network(long high, long low, int length) implements Comparable<Net
     }
 
     /**
-     * Returns the network that a single client controls, which is one IPv4 address or an IPv6 /64 (RFC 6177). A wider
-     * network is returned unchanged.
+     * Widens an IPv6 address to its /64 network, because one client usually controls all of those addresses (RFC 6177).
+     * IPv4 addresses, NAT64 addresses and networks wider than /64 are returned unchanged.
      */
     Network ofClient() {
         return high == 0 || high == NAT64 ? this : new Network(high, low, Math.min(length, Long.SIZE));

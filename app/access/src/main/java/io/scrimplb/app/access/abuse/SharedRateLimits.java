@@ -34,8 +34,8 @@ public final class SharedRateLimits implements Feature {
     private Worker.@Nullable Scheduled reporting;
 
     /**
-     * @param secret the cluster secret, from which the key for hashing client identities in messages is derived.
-     *     Without a secret, anybody who sees a message can hash a guessed identity and check whether it appears
+     * @param secret the cluster secret. Messages identify each client by a hash whose key is derived from it. If it is
+     *     empty, an eavesdropper can recognize a known client by computing the same hash
      * @param nanoTime a time source equivalent to {@link System#nanoTime}
      */
     public SharedRateLimits(

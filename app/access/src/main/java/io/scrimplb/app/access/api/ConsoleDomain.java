@@ -29,8 +29,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Provides the filters for the console's domain, whose route the registry creates. The filters apply a rate limit,
- * authenticate the user and produce the response. Thread-safe.
+ * Serves the web console at its public domain. No backend is involved: the console's route has a chain of proxy filters
+ * that limit the request rate, authenticate the user and produce the response. Thread-safe.
  */
 public final class ConsoleDomain implements AutoCloseable {
     /** The rate limit per client. Loading the console takes about forty requests. */
@@ -40,11 +40,12 @@ public final class ConsoleDomain implements AutoCloseable {
             List.of(), List.of(), List.of(SessionResources.LOGIN), List.of(), List.of(), List.of(), Map.of());
 
     /**
-     * An internal request header that identifies a login. It confirms that the filters have stripped that login's
-     * identity headers from the client's request.
+     * An internal request header that tells the console which login configuration the request's filters were built
+     * from. The console trusts identity headers such as {@code Remote-User} only if that configuration is the current
+     * one.
      *
-     * <p>This matters during a reload, when a new login takes effect shortly before its filters do. The old filters
-     * might let a forged identity header through, and the console must not trust it.
+     * <p>After a reload, the old filters stay in use for a moment. They do not strip newly configured identity headers,
+     * so a client could forge those.
      */
     private static final String GUARDED = "x-scrimp-login";
 
@@ -60,8 +61,8 @@ public final class ConsoleDomain implements AutoCloseable {
     }
 
     /**
-     * Adds the console's filters to its upstream. The login filter is added only as a description. It is made
-     * executable later, together with the login filters of applications.
+     * Returns {@code spec} with the filters that serve the console. For authentication, only the filter settings are
+     * added, so the result must still go through {@code AuthFeature.bind}.
      */
     public ProxySpec bind(ProxySpec spec, Optional<LoginConfig> login) {
         List<UpstreamSpec> upstreams = new ArrayList<>(spec.upstreams());
@@ -87,7 +88,9 @@ public final class ConsoleDomain implements AutoCloseable {
     }
 
     /**
-     * Returns the user identified by the login's headers, or empty if there is no identity or the user has no role.
+     * Determines the console user from identity headers such as {@code Remote-User}, which the authentication filter
+     * has set. Returns empty if they are missing or cannot be trusted, or if the user is neither an operator nor a
+     * viewer.
      *
      * @param headers the request headers, keyed by lower-case name
      */

@@ -40,7 +40,7 @@ import java.util.function.Supplier;
 public final class SessionResources {
     public static final String TICKETS = "/api/v1/tickets";
 
-    /** The login-protected path on the console's domain. */
+    /** The path that a browser visits to log in to the console through forward auth or OpenID Connect. */
     public static final String LOGIN = Resource.LOGIN;
 
     /**
@@ -83,7 +83,10 @@ public final class SessionResources {
     private final Supplier<Optional<Passwords>> passwords;
     private final JsonTrees json = new JsonTrees();
 
-    /** The client key of each pending password check. Guarded by the list's own lock. */
+    /**
+     * Holds one element per pending password check, which identifies the client that is waiting for it. Guarded by the
+     * list's own lock.
+     */
     private final List<Long> waiting = new ArrayList<>();
 
     /** @param passwords called only when a password is submitted; returns empty during shutdown */
@@ -109,7 +112,10 @@ public final class SessionResources {
                 late("POST", "/api/v1/password-hashes", Access.OPERATE, this::hash));
     }
 
-    /** Returns the resources that are added or overridden on the console's domain. */
+    /**
+     * Returns the API resources that are specific to the console's public domain. On that domain, they take precedence
+     * over regular resources with the same path.
+     */
     List<Resource> onDomain() {
         return List.of(
                 new Resource("GET", Resource.SESSION, Access.PUBLIC, request -> show(request.caller(), true)),

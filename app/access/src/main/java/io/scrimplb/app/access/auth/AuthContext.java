@@ -17,7 +17,8 @@ import java.util.function.Supplier;
  * @param secrets supplies the secrets that the cluster accepts, current secret first; may be called from any thread
  * @param failedLogin receives the client address for each wrong password or similar failure, on any thread; must not
  *     block
- * @param bindAgain schedules the current spec to be bound and applied again; may be called from any thread
+ * @param bindAgain schedules an update of the proxy's spec, for example after the address of an auth service has
+ *     changed; may be called from any thread
  */
 public record AuthContext(
         Function<String, Worker> workers,
@@ -27,9 +28,9 @@ public record AuthContext(
         Runnable bindAgain) {
 
     /**
-     * Counts a failed login towards an automatic ban if the operator configured the filter. Failures at a tenant's
-     * filter are ignored. A ban covers all applications, so counting them would let the tenant lock clients out of
-     * other applications.
+     * Counts a failed login towards an automatic ban of {@code client}, unless a tenant configured {@code rule}. A ban
+     * covers all applications, so a tenant could otherwise provoke failures at its own site to lock visitors out of
+     * every other site.
      */
     public void failed(AuthSpec rule, InetAddress client) {
         if (rule.scope().byOperator()) {

@@ -40,7 +40,6 @@ public final class AuthFilters implements AutoCloseable {
         this.context = context;
     }
 
-    /** Creates the login implementation for a configuration. */
     private Login open(LoginConfig config) {
         if (config.kind() instanceof LoginConfig.Forward forward) {
             return new ForwardLogin(config, forward, context, ForwardLogin.MAX_IN_FLIGHT);
@@ -75,7 +74,10 @@ public final class AuthFilters implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /** Opens the logins that the upstreams use, and closes logins that are no longer used. */
+    /**
+     * Updates {@code logins} to match the upstreams: starts each login method that is newly used, and closes those that
+     * no upstream uses any more.
+     */
     private void follow(List<UpstreamSpec> upstreams) {
         Map<LoginConfig, Login> before = new HashMap<>(logins);
         Map<LoginConfig, Login> next = new LinkedHashMap<>();
@@ -120,7 +122,10 @@ public final class AuthFilters implements AutoCloseable {
         return new Passwords(checks());
     }
 
-    /** Rejects all requests. Replaces a filter that refers to an unknown login. */
+    /**
+     * A filter that rejects every request. It is used when an {@code auth} filter names an unknown login method, so
+     * that the application is not left unprotected.
+     */
     private record Unusable() implements RequestFilter {
         @Override
         public LocalReply apply(FilteredRequest request) {

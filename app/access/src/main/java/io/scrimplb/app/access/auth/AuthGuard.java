@@ -15,9 +15,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first filter of an application. It removes session cookies and passwords that are meant for another tenant or for
- * the operator, so that the application never receives them. No other code does this. Later filters still see the
- * original request.
+ * Runs before an application's other filters, and removes what the application must not receive: identity headers
+ * forged by the client, and session cookies and passwords that belong to another tenant or the operator. No other code
+ * does this. Only the forwarded request changes; later filters still see the original.
  *
  * <p>Some login methods serve paths of their own, such as an OIDC callback. This filter also dispatches the requests
  * for those paths.
@@ -31,7 +31,7 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     private static final HeaderEdit NO_COOKIES = HeaderEdit.remove(COOKIE);
     static final HeaderEdit NO_PASSWORD = HeaderEdit.remove(BasicCredentials.HEADER);
 
-    /** A login and the paths that it handles itself; see {@link Login#ownPaths}. */
+    /** A login method and the URL paths that it serves itself, such as an OIDC callback; see {@link Login#ownPaths}. */
     record Answering(LoginConfig config, Login login, List<String> paths) {}
 
     static AuthGuard of(AuthGuardSpec spec, Function<LoginConfig, Login> logins) {

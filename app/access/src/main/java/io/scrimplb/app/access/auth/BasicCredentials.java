@@ -16,8 +16,8 @@ final class BasicCredentials {
     private static final String SCHEME = "basic ";
 
     /**
-     * Names are truncated to this length, which exceeds any valid name, to bound the memory of a waiting request.
-     * Passwords are likewise truncated to the length that bcrypt reads.
+     * User names are truncated to this length, so that a request cannot tie up much memory while it waits for its
+     * password check. Every valid name is shorter.
      */
     private static final int MAX_USER_BYTES = 1024;
 

@@ -27,8 +27,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements forward auth, which asks an external service such as Authelia, Authentik or oauth2-proxy to authorize each
- * request. The service is reached through a proxy upstream, which is either one of the operator's applications or is
- * created for the host in the URL.
+ * request.
+ *
+ * <p>The proxy needs an upstream to reach that service. If the service runs as an application behind this load
+ * balancer, its upstream is reused. Otherwise, this class creates an upstream for the configured URL.
  */
 final class ForwardLogin implements Login {
 
@@ -173,8 +175,8 @@ final class ForwardLogin implements Login {
         if (cookies.isEmpty()) {
             return;
         }
-        // Call rewrite() for its side effect: it registers the stage that rewrites the response's cookies. That stage
-        // must run before the one below, so that it leaves the auth service's cookies unchanged.
+        // The application's filters may rewrite response cookies, but must not touch those of the auth service. Calling
+        // rewrite() registers the rewriting stage now, so it runs before the stage below adds these cookies.
         var unused = ParsedRequest.of(request).rewrite();
         request.addStage(response -> {
             cookies.forEach(cookie -> response.edit(HeaderEdit.add(SET_COOKIE, cookie.value())));

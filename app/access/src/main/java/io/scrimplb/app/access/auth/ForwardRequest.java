@@ -24,7 +24,10 @@ import java.util.regex.Pattern;
  */
 record ForwardRequest(String method, String scheme, String authority, String target, List<HttpHeader> passed) {
 
-    /** Name prefixes of the headers that are not forwarded. A hyphen matches any non-alphanumeric character. */
+    /**
+     * Client headers that start with one of these prefixes are not sent to the auth service. A hyphen matches any
+     * non-alphanumeric character, so {@code X_Original_URL} is dropped too.
+     */
     private static final List<String> WITHHELD = List.of(
             // A client could use these headers to give the auth service a false URL, method or redirect target.
             "x-original-",
@@ -43,7 +46,8 @@ record ForwardRequest(String method, String scheme, String authority, String tar
             "accept-encoding");
 
     /**
-     * User agents for which oauth2-proxy can be configured to return 200 regardless of the requested path
+     * Matches the user agents of health checkers, which are hidden from the auth service. In some configurations,
+     * oauth2-proxy approves every request with such a user agent, so a client could use one to bypass the login
      * (CVE-2026-34457).
      */
     private static final Pattern HEALTH_CHECKER =
@@ -101,8 +105,8 @@ record ForwardRequest(String method, String scheme, String authority, String tar
     }
 
     /**
-     * Returns the subrequest headers, following the conventions of Traefik, Caddy and nginx. The proxy adds the
-     * client's address.
+     * Returns the headers to send to the auth service. They describe the client's request in the same way as Traefik,
+     * Caddy and nginx do. The proxy adds the client's address later.
      */
     List<HttpHeader> headers(String serviceHost) {
         int colon = authority.lastIndexOf(':');

@@ -11,9 +11,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running login, created from one entry of the {@code logins} setting. It is discarded when no application uses it
- * any more or when that entry changes. Thread-safe. No method may block, although only the filter methods run on event
- * loops.
+ * A method of authenticating users through an external service: forward auth or OpenID Connect. An instance represents
+ * one entry of the {@code logins} setting, and is closed when that entry changes or no application uses it any more.
+ *
+ * <p>Thread-safe. {@code check} and {@code answer} run on event loops, and the other methods must not block either.
  */
 public interface Login extends AutoCloseable {
 
@@ -22,8 +23,11 @@ public interface Login extends AutoCloseable {
             new LocalReply(503, ErrorCause.LOGIN_UNAVAILABLE, "the login is not available - please try again soon", 5);
 
     /**
-     * Authenticates a request to one of this login's domains and sets the identity headers. Follows the contract of
-     * {@link RequestFilter#apply}. Identity headers sent by the client have already been removed.
+     * Authenticates a request, and sets the headers that tell the application who the user is. Follows the contract of
+     * {@link RequestFilter#apply}.
+     *
+     * <p>By this point, forged identity headers have been removed, and the request's domain is known to be allowed for
+     * this login method.
      */
     @Nullable
     LocalReply check(AuthSpec rule, FilteredRequest request);
@@ -40,15 +44,16 @@ public interface Login extends AutoCloseable {
     }
 
     /**
-     * Handles a request for one of the {@link #ownPaths} on one of this login's domains. Returns null only if the
-     * request was suspended.
+     * Responds to a request for one of the {@link #ownPaths}, such as an OIDC callback. The caller has already checked
+     * the request's domain. Returns null only if the request was suspended to be answered later.
      */
     default @Nullable LocalReply answer(FilteredRequest request) {
         return LocalReply.UNKNOWN_HOST;
     }
 
     /**
-     * Returns the additional upstreams that this login needs. Called for each new spec.
+     * Returns the upstreams that must be added to the proxy so that it can reach the auth service. Called for each new
+     * spec.
      *
      * @param applications the upstreams that are already in the spec
      */

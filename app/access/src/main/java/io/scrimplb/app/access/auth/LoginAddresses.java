@@ -21,8 +21,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the upstream for the host in a login's URL. As for static backends, the host name is resolved periodically.
- * Thread-safe.
+ * Resolves the host name of a forward auth service periodically, and provides a proxy upstream that leads to its
+ * current addresses. Thread-safe.
  */
 final class LoginAddresses implements AutoCloseable {
 

@@ -11,10 +11,16 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Authenticates requests with a login, and rejects requests for domains that the login does not cover. */
+/**
+ * Authenticates requests through forward auth or OpenID Connect. Responds with 503 if the requested host is not among
+ * the {@code domains} configured for that login method.
+ */
 record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements RequestFilter {
 
-    /** The response sent when the login cannot be used. The reason is reported in the load balancer's status. */
+    /**
+     * The response sent when an application's login method does not exist or is not allowed on the requested domain.
+     * The load balancer's status gives the reason.
+     */
     static final LocalReply UNUSABLE =
             new LocalReply(503, ErrorCause.LOGIN_UNAVAILABLE, "the application's login cannot be used here", 0);
 

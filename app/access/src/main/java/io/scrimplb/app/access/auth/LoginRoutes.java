@@ -20,7 +20,12 @@ final class LoginRoutes {
 
     private LoginRoutes() {}
 
-    /** @param upstreams the upstreams, whose filters must already be bound */
+    /**
+     * Returns {@code routes} plus the routes for login paths, such as OIDC callbacks. Those paths are removed from any
+     * existing route on the same listener and host.
+     *
+     * @param upstreams the upstreams, in which {@code AuthFilters} has already installed the executable filters
+     */
     static List<RouteSpec> add(List<RouteSpec> routes, List<UpstreamSpec> upstreams) {
         Map<String, AuthGuard> guards = new HashMap<>();
         for (UpstreamSpec upstream : upstreams) {
@@ -35,9 +40,9 @@ final class LoginRoutes {
         }
         List<RouteSpec> added = new ArrayList<>();
         Map<Place, List<String>> taken = new HashMap<>();
-        // Route a login path, such as the OIDC callback, to the first application on the host that uses it. Visit the
-        // operator's applications before the tenants', because the chosen application's filters can modify the
-        // responses on that path.
+        // Several applications on a host may need the same login path, such as the OIDC callback, and the first one
+        // gets the route. Its filters can then modify the login responses, so prefer the operator's applications to
+        // those of tenants.
         for (boolean ofTenant : List.of(false, true)) {
             for (RouteSpec route : routes) {
                 AuthGuard guard = guards.get(route.upstream());

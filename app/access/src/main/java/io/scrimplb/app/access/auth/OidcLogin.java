@@ -42,7 +42,10 @@ final class OidcLogin implements Login {
      */
     private static final String BROWSER_COOKIE = LoginConfig.OWN_COOKIE + "-";
 
-    /** Matches the random name suffix and the value of a browser cookie. */
+    /**
+     * Matches what follows the {@code BROWSER_COOKIE} prefix in a valid cookie: the random rest of the name, "=", and
+     * the random value.
+     */
     private static final Pattern BROWSER_ID = Pattern.compile("[\\w-]{8}=[\\w-]{35}");
 
     private static final int BROWSER_NAME_CHARS = 8;
@@ -236,8 +239,9 @@ final class OidcLogin implements Login {
     }
 
     /**
-     * Restores the reply's headers after the application's filters have run. The filters could otherwise drop the
-     * cookie, make the reply cacheable or redirect an authorization code elsewhere.
+     * Returns {@code reply}, and arranges for its headers to be restored after the application's response filters have
+     * run. Those filters could otherwise drop the session cookie, make the reply cacheable or redirect an authorization
+     * code elsewhere.
      */
     private static LocalReply unchanged(FilteredRequest request, LocalReply reply) {
         request.addStage(response ->

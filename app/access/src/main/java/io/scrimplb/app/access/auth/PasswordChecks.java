@@ -42,7 +42,7 @@ public final class PasswordChecks implements AutoCloseable {
             "Password checks that missed the cache, by result: right, wrong, or refused because too many"
                     + " checks were queued.");
 
-    /** The worker may spend {@code 1/SHARE} of the elapsed time on hashing. */
+    /** Limits the CPU use of bcrypt: the worker thread may spend {@code 1/SHARE} of its time hashing passwords. */
     private static final int SHARE = 4;
 
     /**
@@ -54,15 +54,15 @@ public final class PasswordChecks implements AutoCloseable {
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * Maximum time deducted from the CPU budget for one hash. After each hash, the worker rests in proportion to the
-     * time deducted. Without this cap, a process pause during a hash could make the worker rest until all queued
-     * requests had timed out.
+     * The longest duration that one bcrypt hash is counted as having taken. To limit CPU use, the worker rests after
+     * each hash in proportion to its duration. Without this cap, a hash that spans a process pause could cause a rest
+     * so long that all queued requests time out.
      */
     private static final long MAX_CHARGE_NANOS = MAX_WAIT_NANOS / SHARE;
 
     /**
-     * Maximum number of cached correct passwords for the operator; each tenant has a separate limit. An entry takes
-     * about 70 bytes.
+     * Maximum number of verified passwords cached for the operator's applications. Each tenant has its own, smaller
+     * cache. An entry takes about 70 bytes.
      */
     private static final int MAX_KNOWN = 8192;
 
@@ -211,8 +211,8 @@ public final class PasswordChecks implements AutoCloseable {
     }
 
     /**
-     * Removes the listener of a disconnected client. The attempt stays in the queue and still counts as a failure if
-     * the password is wrong.
+     * Stops {@code listener} from receiving the verdict on {@code guess}, because the client has disconnected. The
+     * password is still checked, and counts as a failed login if it is wrong.
      */
     synchronized void abandon(Guess guess, Consumer<Verdict> listener) {
         Attempt attempt = undecided.get(id(guess));

@@ -27,7 +27,9 @@ final class PasswordFilter implements RequestFilter {
     private static final LocalReply TOO_MANY =
             new LocalReply(429, ErrorCause.RATE_LIMIT, "too many login attempts - please try again soon", 5);
 
-    /** @param identity the user's name and hash, used as input to the fingerprint */
+    /**
+     * @param identity the user's name and password hash as bytes, which go into the key for caching a verified password
+     */
     private record User(String hash, byte[] identity, HeaderEdit header) {}
 
     private final AuthSpec rule;
@@ -122,7 +124,8 @@ final class PasswordFilter implements RequestFilter {
     }
 
     /**
-     * Previews the filter without verifying the password, because previews could otherwise be used to guess passwords.
+     * Predicts what this filter would do with a request. It does not verify the password, because an attacker could
+     * then use previews to test guesses.
      */
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {

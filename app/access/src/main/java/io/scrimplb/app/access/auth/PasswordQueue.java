@@ -43,16 +43,17 @@ final class PasswordQueue<T> {
     private final Map<Client, Integer> strikes = new LinkedHashMap<>();
 
     /**
-     * The total hashing time of the most recently scheduled tenant.
+     * The minimum value of a tenant's {@code usedNanos} when it queues a password. It is copied from the tenant that
+     * was served last.
      *
-     * <p>The tenant with the lowest total always goes next, so a tenant that was idle for long could monopolize the
-     * worker. To prevent that, its total is raised to this value when it becomes active.
+     * <p>The tenant that has used the least hashing time goes next. Without this minimum, a new or long-idle tenant
+     * would start far below the others, and block them until it had caught up.
      */
     private long floorNanos;
 
     /**
-     * Returns whether a client may queue another password attempt. Each call lowers the client's priority in the queue,
-     * even if it returns false.
+     * Counts a password attempt by a client, and returns whether the client may add it to the queue. Clients with more
+     * attempts are served later, and rejected attempts count too.
      *
      * @param client the client's address, or its network for IPv6
      */

@@ -5,7 +5,7 @@ import static io.scrimplb.app.core.process.ProblemCode.warning;
 
 import io.scrimplb.app.core.process.ProblemCode;
 
-/** The problems of logins. */
+/** The problems reported to the operator when users cannot log in to an application or the console. */
 public enum AccessProblem implements ProblemCode {
     CONSOLE_WITHOUT_SECRET(warning(
             "console",

@@ -69,8 +69,8 @@ public record ConsoleCommand(CommandContext context) {
     }
 
     /**
-     * Returns the user and host of the current SSH session, to the extent that sudo has preserved them in the
-     * environment.
+     * Guesses the {@code user@host} for reaching this machine over SSH. The host is a placeholder if {@code
+     * SSH_CONNECTION} is not set, for example because sudo removed it.
      */
     private static String sshTarget() {
         Map<String, String> environment = System.getenv();

@@ -15,11 +15,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Settings for where the console is served and who may log in. Each user, email or group entry of a role is called a
- * rule. A session records the rule that admitted its user, and ends when that rule is removed.
+ * Settings for where the console is served and who may log in.
+ *
+ * <p>The operator and viewer roles each list user names, email addresses and groups. Every item in these lists is
+ * called a rule. A session remembers which rule let its user in, so removing that rule ends the session.
  *
  * @param roles the people in each role, operators first
- * @param sessionTimes the session lifetime for each rule
+ * @param sessionTimes the session lifetime, keyed by rule ID
  */
 public record ConsoleConfig(
         Optional<String> domain, Optional<LoginConfig> login, List<People> roles, Map<String, Duration> sessionTimes)
@@ -68,8 +70,10 @@ public record ConsoleConfig(
     }
 
     /**
-     * Returns the lifetime of the sessions granted by a user, email or group entry, which {@code rule} identifies.
-     * Returns empty if the entry is no longer configured.
+     * Returns how long a console session lasts, or empty if the configuration entry that let its user in has been
+     * removed.
+     *
+     * @param rule the ID of that entry, which is a user name, email address or group listed for a role
      */
     public Optional<Duration> sessionTime(String rule) {
         return Optional.ofNullable(sessionTimes.get(rule));
@@ -84,7 +88,8 @@ public record ConsoleConfig(
     }
 
     /**
-     * Returns the console user for an identity reported by the login, or empty if it matches no role.
+     * Returns the console user for a person authenticated by forward auth or OpenID Connect, or empty if that person is
+     * neither an operator nor a viewer.
      *
      * @param email the lower-case address; may be empty
      */

@@ -59,7 +59,10 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
      * checked again. Browsers reconnect automatically.
      */
     static final Duration STREAM = Duration.ofHours(1);
-    /** How long a client has to read a response that was sent before its request was fully received. */
+    /**
+     * How long the connection stays open after a request has been rejected early. The client may still be uploading,
+     * and needs this time to read the error response.
+     */
     private static final Duration LINGER = Duration.ofSeconds(2);
     /** Responses are written in chunks of this size, because each write is copied to off-heap memory. */
     static final int PIECE_BYTES = 64 * 1024;
@@ -174,8 +177,8 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
             return;
         }
         admission.checkLength((long) body.size() + part.readableBytes());
-        // Move an authenticated upload to a separate connection limit, so that a flood of anonymous connections cannot
-        // evict it. A body limit above the public one means that the client is authenticated.
+        // Only authenticated clients are allowed a body this large. Count their uploads under a separate connection
+        // limit, so that a flood of anonymous connections cannot evict them.
         if (admission.maxBodyBytes() > AdminHandler.MAX_PUBLIC_BODY_BYTES) {
             moveTo(limits.receiving());
         }
@@ -203,7 +206,9 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
         return ConnectionLimits.host(channel.remoteAddress());
     }
 
-    /** Called on a worker thread. */
+    /**
+     * Passes a finished reply to the event loop, which sends it. Called on the worker thread that generated the reply.
+     */
     private void sendPage(HttpRequest asked, Reply page) {
         try {
             channel.eventLoop().execute(() -> {

@@ -82,7 +82,9 @@ final class AdminHandler {
         }
     }
 
-    /** Called on the event loop. */
+    /**
+     * Decides from a request's head whether to serve it, and returns how to process its body. Called on the event loop.
+     */
     Admission admit(HttpRequest request, InetAddress client) throws RequestRefusedException {
         if (!published && ForwardingGuard.isFromLoadBalancer(request.headers())) {
             throw new RequestRefusedException(403, "an admin address cannot be the endpoint of an application");
@@ -180,10 +182,11 @@ final class AdminHandler {
     }
 
     /**
-     * Returns the identity of an unauthenticated client.
+     * Returns the identity of a client that has not authenticated.
      *
-     * <p>On the console's domain, the name includes the client's address. Worker threads are limited per caller name,
-     * so with a shared name, one client could use them all up and keep others from logging in.
+     * <p>On the console's public domain, each such client is named after its address. The reason is that worker threads
+     * are rationed by caller name. If all anonymous clients had the same name, one of them could take all their threads
+     * and keep the others from logging in.
      */
     private Caller stranger(InetAddress client) {
         return published

@@ -48,8 +48,9 @@ public final class AdminPorts {
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
     /**
-     * If reading the socket table takes longer than this, the next read is done on a worker thread and followed by a
-     * pause. Any local user can make the table large.
+     * A read of the kernel's socket table counts as slow if it takes longer than this. Any local user can cause that by
+     * opening many sockets. While reads are slow, they run less often and on a worker thread, so that they do not block
+     * an event loop.
      */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -149,9 +150,9 @@ public final class AdminPorts {
                 return true;
             }
             List<SocketTable.Entry> listeners = SocketTable.listeners(new InetSocketAddress(host, port));
-            // 'users' holds the users whose processes advertise this port as an admin port. Believe them if they own
-            // all its listeners. Also believe them if nothing listens yet, because a process advertises the port just
-            // before binding it.
+            // Any local user can advertise any port as an admin port, so check that those who did also own the
+            // listening sockets. If nothing listens yet, assume that it is an admin port, because a process advertises
+            // its port just before binding it.
             boolean admin = listeners.isEmpty()
                     ? !users.isEmpty()
                     : listeners.stream().allMatch(listener -> users.contains(listener.userId()));

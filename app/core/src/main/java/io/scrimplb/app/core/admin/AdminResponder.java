@@ -74,8 +74,8 @@ public final class AdminResponder implements Responder, AutoCloseable {
         private final ByteArrayOutputStream body = new ByteArrayOutputStream(0);
 
         /**
-         * The call being answered, or null once it is closed. This exchange may stay in a queue after that. Clearing
-         * the field frees the request head, which the memory budget no longer counts.
+         * The call being answered, or null once it is closed. Clearing the field lets the request be garbage-collected
+         * even if this exchange is still waiting in a worker's queue.
          */
         private volatile @Nullable Call open;
 
@@ -90,7 +90,10 @@ public final class AdminResponder implements Responder, AutoCloseable {
             this.open = call;
         }
 
-        /** Called on the event loop. */
+        /**
+         * Charges the request head to the proxy's memory budget, and queues the request for authentication. Called on
+         * the event loop.
+         */
         void start(Call call) {
             call.holdMemory(headBytes);
             call.onClose(() -> open = null);

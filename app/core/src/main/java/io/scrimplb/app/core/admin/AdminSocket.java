@@ -47,7 +47,8 @@ public final class AdminSocket implements AutoCloseable {
     }
 
     /**
-     * Locks the first directory that no other process is using, and removes any stale socket from it.
+     * Reserves a socket directory for this process. It tries the numbered directories in order ({@code admin-lb},
+     * {@code admin-lb-2} and so on), locks the first free one, and deletes any socket that a crash left there.
      *
      * @throws IOException if the state directory is not writable
      */
@@ -149,8 +150,9 @@ public final class AdminSocket implements AutoCloseable {
     }
 
     /**
-     * Returns the absolute path of a file, resolving symbolic links only in the directory part. If the file itself is a
-     * link, the result thus stays the same when a deployment points the link elsewhere.
+     * Returns the absolute path that identifies a configuration file. Symbolic links among its parent directories are
+     * resolved. If the file itself is a link, it is not followed, because a deployment may point it elsewhere while the
+     * process runs.
      */
     private static String name(Path file) {
         Path absolute = file.toAbsolutePath().normalize();

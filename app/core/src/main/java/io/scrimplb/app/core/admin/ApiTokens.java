@@ -22,8 +22,9 @@ public interface ApiTokens {
     }
 
     /**
-     * Returns an instance that accepts all tokens signed with the given keys, but reduces operator access to read
-     * access. It rejects session tokens, because it cannot know whether a session has ended.
+     * Returns a token policy under which an operator's token grants only read access. Other tokens signed with one of
+     * {@code keys} keep their role. Tokens of console sessions are rejected, because this policy cannot tell whether
+     * the user has logged out.
      */
     static ApiTokens readOnly(Supplier<List<ApiTokenKey>> keys) {
         return new ApiTokens() {

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Identifies the sender of a request by the token in its {@code Authorization} header (RFC 6750, 2.1). Not thread-safe.
  *
- * <p>Failed attempts are rate-limited per client address. A valid token is accepted even over the limit, so that an
- * attacker cannot lock out an operator who uses the same address.
+ * <p>An address that has sent too many wrong tokens gets status 429. A valid token still works from that address, so an
+ * attacker cannot lock out an operator who shares it.
  *
- * <p>The exception is an {@code admin-token} that is short enough to be guessed. Over the limit it is refused even if
- * correct, or the limit would not slow down guessing.
+ * <p>The exception is an {@code admin-token} that is short enough to be guessed. It is not even checked while the
+ * address is blocked, because the attacker could otherwise keep guessing at full speed.
  */
 final class Authentication {
     /** The value of {@code WWW-Authenticate} in a response with status 401. */

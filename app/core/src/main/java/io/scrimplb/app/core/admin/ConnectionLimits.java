@@ -13,9 +13,8 @@ import java.util.Arrays;
  */
 final class ConnectionLimits {
     /**
-     * Maximum number of connections from other machines. An incomplete request uses up to 20 KiB, or 2.5 MiB in total.
-     * If all slots are in use and the queue of every {@link SharedPage} is full, about 720 connections and file
-     * descriptors are open.
+     * Maximum number of connections from other machines. Each may buffer 20 KiB of an incomplete request, which makes
+     * 2.5 MiB in total.
      */
     static final int MAX_REMOTE = 128;
     /** One client may use a quarter of the remote connections. See {@link #source} for how clients are identified. */
@@ -23,8 +22,8 @@ final class ConnectionLimits {
     /**
      * Maximum number of connections from this machine. Above the limit, a new connection evicts the oldest one.
      *
-     * <p>The event loop accepts up to 16 connections between reads. The limit is well above that, so a flood cannot
-     * evict a connection before its promptly sent request is read.
+     * <p>The limit must be well above 16, because the event loop accepts that many connections in one batch. During a
+     * flood, a connection could otherwise be evicted before its request has been read.
      */
     static final int MAX_LOCAL = 64;
     /**
@@ -46,7 +45,9 @@ final class ConnectionLimits {
      */
     static final int MAX_STREAMING = 32;
 
-    /** Prevents one client from evicting the streams of all other clients. */
+    /**
+     * Maximum number of streaming responses for one client, so that it cannot evict the streams of all other clients.
+     */
     static final int MAX_STREAMING_PER_SOURCE = 16;
 
     /** IPv6 clients are grouped by /64 prefix, because providers give each customer at least a /64 network. */

@@ -41,10 +41,10 @@ final class FailedLoginLimiter {
     private int notLogged;
 
     /**
-     * A run of failed attempts from one source without a long pause.
+     * The recent failed logins from one client address.
      *
-     * @param endsAt the clock time in nanoseconds at which the source's bucket is full again
-     * @param logged whether the series has been logged
+     * @param endsAt when these failures stop counting against the client, in nanoseconds on the limiter's clock
+     * @param logged whether these failures have already triggered a warning
      */
     private record Series(long endsAt, boolean logged) {}
 
@@ -66,8 +66,8 @@ final class FailedLoginLimiter {
     }
 
     /**
-     * Records a failed attempt. Logs a warning the first time that a run of failures reaches the client's limit. At
-     * most one warning a minute is logged across all clients.
+     * Records a failed login, and logs a warning when the client first reaches its limit. To protect the log, there is
+     * at most one warning a minute for all clients together.
      */
     void count(InetAddress client) {
         long now = clock.getAsLong();

@@ -48,8 +48,8 @@ public record Resource(String method, String path, Access access, Handler handle
     }
 
     /**
-     * Path of the resource that reports the caller's identity. The resource is public, but a token is evaluated if
-     * present.
+     * Path of the resource that tells a client who it is logged in as. A client without a valid token may call it too,
+     * and is treated as anonymous.
      */
     public static final String SESSION = "/api/v1/session";
 

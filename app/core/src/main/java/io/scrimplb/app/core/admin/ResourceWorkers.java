@@ -30,8 +30,9 @@ final class ResourceWorkers implements AutoCloseable {
     /** Maximum number of queued and running requests per caller name, for callers other than operators. */
     static final int MAX_PER_NAME = MAX_REQUESTS / 2;
     /**
-     * A client with fewer pending requests than this may fill the pool to twice its normal limits. Without this
-     * reserve, two busy clients could fill the pool and lock out a third that has a single request.
+     * A client with fewer pending requests than this is admitted even if the pool is full, up to twice the pool's
+     * normal capacity. Otherwise, two busy clients could fill the pool and lock out a third that sends a single
+     * request.
      */
     static final int FEW = 8;
     /** Maximum number of threads per caller name, for callers other than operators. */

@@ -51,8 +51,8 @@ final class ConfigChanges {
     }
 
     /**
-     * Returns the id of the revision on which a change is based. The store rejects the change if the document has moved
-     * on since then, which prevents lost updates.
+     * Returns the id of the revision that must still be current when a change is saved. If somebody else has edited the
+     * document by then, the store rejects the change instead of overwriting that edit.
      *
      * @param read the revision from which the new content was derived, if any
      * @throws StoreException if {@code If-Match} requires a different revision

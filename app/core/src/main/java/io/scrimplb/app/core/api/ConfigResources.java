@@ -200,8 +200,8 @@ public final class ConfigResources {
     }
 
     private Optional<Revision> known(DocumentKey key, String id) {
-        // Search the conflicts before the history. Their copy of a revision has the content that would result from
-        // accepting the conflict, which is what the user should see.
+        // A conflicting revision can appear in both lists. Prefer the copy in conflicts(), because it shows what the
+        // document would contain if the user accepted that revision.
         return Stream.concat(document(key).conflicts().stream(), store.history(key).stream())
                 .filter(revision -> revision.id().equals(id))
                 .findFirst();
@@ -285,7 +285,10 @@ public final class ConfigResources {
                 changes.basis(request, key, Optional.of(document.current())));
     }
 
-    /** Returns the id of the revision before the last content change, or empty if that change created the document. */
+    /**
+     * Returns the id of the revision that an undo should restore: the nearest ancestor of {@code current} with
+     * different content. Returns empty if the content has not changed since the document was created.
+     */
     private Optional<String> beforeLastChange(DocumentKey key, Revision current) {
         Optional<String> parent = current.parents().stream().findFirst();
         return parent.flatMap(id -> known(key, id))

@@ -21,9 +21,9 @@ public final class Confirmation {
     private static final int MAX_NAMED = 3;
 
     /**
-     * The effects of a change, as a part of a response.
+     * The part of a response that tells the user what a change does.
      *
-     * @param effects all lines, including those of {@code takesAway}
+     * @param effects one line for each consequence, including the harmful ones that {@code takesAway} repeats
      */
     public record Report(
             List<String> effects,

@@ -57,8 +57,9 @@ final class FilterRemovalGuard {
         if (!replacedHeaders(after).containsAll(replacedHeaders(before))) {
             dropped.add(HEADERS);
         }
-        // Collect the filters that this request explicitly removes through "remove-filters". Ignore names that the
-        // document already listed there, because they were added earlier to turn off inherited filters.
+        // A request confirms the removal of a filter by naming it in "remove-filters", in the body or in the query.
+        // Names that the stored document already had in that list are no confirmation: they are there to turn off
+        // inherited filters.
         List<String> named = new ArrayList<>(texts(sent.path(PARAMETER)));
         named.removeAll(texts(before.path(PARAMETER)));
         named.addAll(List.of(request.parameter(PARAMETER).orElse("").split(",", -1)));

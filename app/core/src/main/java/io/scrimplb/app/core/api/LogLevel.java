@@ -20,7 +20,8 @@ import org.slf4j.event.Level;
  */
 public final class LogLevel {
     /**
-     * Loggers created later take their level from the system property that matches the longest prefix of their name.
+     * Prefix of the system properties from which slf4j-simple reads the level of a new logger. Setting such a property
+     * extends the override to loggers that do not exist yet.
      */
     private static final String PROPERTY = "org.slf4j.simpleLogger.log.";
 
@@ -70,8 +71,8 @@ public final class LogLevel {
             for (Logger logger : loggers().values()) {
                 if (logger.getName().startsWith(OWN)) {
                     Field field = level(logger);
-                    // Save the logger's level for restoring later, unless an override is already active. The current
-                    // level would then be the temporary one.
+                    // Remember the original level so that it can be restored. Skip this during an override, when the
+                    // logger has only a temporary level.
                     if (end.isEmpty()) {
                         before.putIfAbsent(logger, field.getInt(logger));
                     }

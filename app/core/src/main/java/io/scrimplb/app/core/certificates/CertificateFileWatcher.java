@@ -105,7 +105,10 @@ public final class CertificateFileWatcher implements AutoCloseable {
      */
     private static final class WatchedCertificate {
         private final CertificateFile file;
-        /** Fingerprint of the content that was last accepted or reported as broken; null before the first poll. */
+        /**
+         * Fingerprint of the files when they were last loaded or reported as broken, so that unchanged files are not
+         * handled twice. Null before the first poll.
+         */
         private @Nullable String judged;
         /** Fingerprint of content that was unusable at the last poll but may have been only partly written. */
         private @Nullable String doubtful;
@@ -155,8 +158,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
         private void broken(CertificateFileException cause, boolean atOnce) {
             String seen = String.valueOf(cause.getMessage());
             try {
-                // Include the file content in the value that is compared with the last poll. A file that is still being
-                // written can give the same error twice, and must not be reported as broken yet.
+                // Files are reported as broken when two polls in a row see the same thing. Compare the content as well
+                // as the error, because a file that is still being written can give the same error twice.
                 seen += CertificateFileContent.read(file).fingerprint();
             } catch (CertificateFileException unreadable) {
                 // The files are unreadable, so only the error message can be compared.

@@ -32,7 +32,9 @@ public final class CertificateRegistry {
     private static final int NEAR_PART = 5;
 
     private static final String SELF_SIGNED = "self-signed";
-    /** Long enough to outlast any process. */
+    /**
+     * Validity period of the self-signed fallback certificate. It is never renewed, so it has to outlast the process.
+     */
     private static final Duration SELF_SIGNED_LIFETIME = Duration.ofDays(3650);
     /** The self-signed certificate is backdated by this much for clients whose clocks are behind. */
     private static final Duration SELF_SIGNED_BEFORE = Duration.ofDays(1);

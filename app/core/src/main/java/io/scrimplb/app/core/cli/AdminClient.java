@@ -254,12 +254,13 @@ public final class AdminClient {
     }
 
     /**
-     * Returns a client for the Unix socket named in an error response, so that a change that was refused over TCP can
-     * be retried there.
+     * Returns a client for the Unix socket that a 401 response points to. A change that was refused over TCP can be
+     * retried there without a token.
      *
-     * <p>The response may have come from another machine through an SSH tunnel. Retrying on a local socket would then
-     * change the wrong process. The result is therefore empty unless a trusted user owns the TCP listener at {@code
-     * asked}, and the socket's process has {@code asked} as its admin address.
+     * <p>The socket must belong to the process that answered. If {@code asked} is an SSH tunnel to another machine, for
+     * example, a retry on a local socket would change the wrong process. So this method checks that a trusted user
+     * listens at {@code asked}, and that the socket's process has this admin address. It returns empty if either check
+     * fails.
      */
     private Optional<AdminClient> socketNamedIn(byte[] response, InetSocketAddress asked) {
         String text = new String(response, StandardCharsets.ISO_8859_1);

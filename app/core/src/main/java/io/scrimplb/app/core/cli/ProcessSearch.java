@@ -135,8 +135,9 @@ public final class ProcessSearch {
                 file.filter(path -> !ConfigLoader.SEARCH_PATH.contains(path)).isPresent();
         Predicate<Candidate> otherBackend =
                 one -> fileNamed && one.role() == Role.BACKEND && one.socket().hasFile();
-        // Use the first rule that matches any process. A match on the configuration file alone can be enough, because
-        // the admin address in that file may have been edited since the process started.
+        // Try these rules from the most to the least specific, and stop at the first that finds a process. The third
+        // compares only the configuration file, because the admin address in it may have been edited since the process
+        // started.
         List<Predicate<Candidate>> rules = List.of(
                 sameAddress.and(sameFile),
                 sameAddress.and(one -> !admin.off() || isNamed() || !otherBackend.test(one)),

@@ -14,8 +14,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides whose processes a CLI command trusts. It trusts the current user, root, and the service user. The owner of
- * the state directory counts as the service user, except in a location where anybody could have created that directory.
+ * Decides which users' processes a CLI command may talk to, so that another local user cannot impersonate a load
+ * balancer.
+ *
+ * <p>It trusts the current user, root, and the owner of a state directory, who is normally the service account. Owning
+ * a directory in a place like {@code /tmp} does not count, because anybody could have created it.
  */
 record TrustedUsers(List<Path> stateDirectories) {
 
@@ -59,8 +62,8 @@ record TrustedUsers(List<Path> stateDirectories) {
     }
 
     /**
-     * Returns whether a path is safe from untrusted users. It is unsafe if such a user owns a path component inside a
-     * shared directory such as {@code /tmp}.
+     * Returns false if an untrusted user could have planted {@code path} or one of its parents. Anybody can create
+     * {@code /tmp/scrimp}, for example, so that directory passes only if root or the current user owns it.
      */
     private static boolean isProtected(Path path) throws IOException {
         Path parent = path.getParent();

@@ -13,8 +13,9 @@ import java.util.function.Supplier;
  */
 public final class AdvertisedAddress {
     /**
-     * How long to wait for a lost advertised address to return before settling for one that is not on the default
-     * route, such as a container bridge's. This is long enough for a network restart.
+     * How long to wait for the advertised address to come back after the host has lost it, as in a network restart.
+     * Only then is a second-rate replacement accepted, such as the address of a container bridge. An address on the
+     * default route is accepted at once.
      */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -22,7 +23,7 @@ public final class AdvertisedAddress {
     private final Predicate<InetAddress> onDefaultRoute;
     private final Supplier<Optional<InetAddress>> search;
     private InetAddress current;
-    /** Whether the current address was on the default route at the time we chose that address. */
+    /** Whether the search for a better address is over, because the current one was found on the default route. */
     private boolean settled;
     /** The time at which the current address disappeared from the host, or 0 while it is present. */
     private long goneNanos;

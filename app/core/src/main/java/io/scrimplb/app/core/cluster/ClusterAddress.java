@@ -36,8 +36,8 @@ public record ClusterAddress(
     private static final String EVERY_IPV4 = "0.0.0.0";
     private static final String EVERY_IPV6 = "::";
     /**
-     * The names of the resolvers that read this host's network interfaces. {@code interface:NAME} is also such a
-     * resolver, but is not listed here.
+     * The values of the resolver setting that take this host's address from its network interfaces. Values of the form
+     * {@code interface:NAME} do so too, and are checked separately.
      */
     private static final Set<String> OF_INTERFACES = Set.of("auto", "ipv4", "ipv6");
 
@@ -97,8 +97,8 @@ public record ClusterAddress(
     }
 
     /**
-     * Returns the address that a backend announces when its host has the given address. Returns null if the backend's
-     * join token does not allow that address; the load balancers then use the source address of its connection.
+     * Returns {@code address} as the text that a backend announces to the load balancers. Returns null if the backend's
+     * join token forbids that address. The load balancers then use the address from which the backend connects.
      */
     public static @Nullable String announced(ClusterConfig config, InetAddress address) {
         Claims claims = ClusterSetup.claims(config);

@@ -106,8 +106,8 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns the configuration with the original secret, from before any rotation. It is used for values that must
-     * remain stable, such as cookies.
+     * Returns the cluster configuration with the very first secret in place of the current one. Keys that have to
+     * survive a rotation of the secret, such as those for cookies, are derived from it.
      */
     public ClusterConfig original() {
         List<ClusterSecret> all = saved.secrets();
@@ -131,11 +131,11 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns the current cluster secret, followed by the previous secret from the configuration, if any. The latter is
-     * omitted once a rotation has replaced the configured secret.
+     * Returns the cluster secrets whose signature alone makes a certificate or token valid, even if the cluster has no
+     * record of issuing it.
      *
-     * <p>Certificates and tokens signed with these secrets are accepted even if the cluster has no record of issuing
-     * them.
+     * <p>The current secret comes first. If the configuration also names a previous secret, that one follows, but only
+     * until the next rotation.
      */
     public List<ClusterSecret> accepted() {
         Optional<ClusterSecret> previous =
@@ -143,7 +143,10 @@ public final class ClusterIdentity {
         return Stream.concat(secret().stream(), previous.stream()).distinct().toList();
     }
 
-    /** Returns the API token keys for all {@link #accepted} secrets and all other {@link #secrets}. */
+    /**
+     * Returns a key for verifying API tokens for every cluster secret that this member knows, including retired
+     * secrets. The keys of the {@link #accepted} secrets come first.
+     */
     public List<ApiTokenKey> apiTokenKeys() {
         return Stream.concat(accepted().stream(), secrets().stream())
                 .distinct()
@@ -292,10 +295,10 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Switches to a credential that a load balancer has signed for this member.
+     * Saves and starts using {@code token}, a credential that a load balancer has issued to this member.
      *
-     * @return whether the credential changed. It changes when the member first gets a credential of its own, and when
-     *     the new credential was issued under a different secret
+     * @return true if this is the member's first credential of its own or was signed with a different cluster secret;
+     *     false if the member already had it
      */
     synchronized boolean renewed(JoinToken token) {
         if (saved.token().map(JoinToken::credential).equals(Optional.of(token.credential()))) {
@@ -326,8 +329,8 @@ public final class ClusterIdentity {
             Problem problem = CoreProblem.CREDENTIAL_NOT_SAVED.of(directory.path(), IoErrorText.text(e));
             log.warn("{}", problem.sentence());
             unsaved = true;
-            // Raise a problem only if this member needs the file to rejoin after a restart, because it holds a rotated
-            // secret or the load balancers' addresses.
+            // The failed write matters only if the configuration alone is not enough to rejoin after a restart. That is
+            // so if the secret has been rotated, or if the load balancers' addresses are kept in this file.
             problems.set(secrets().size() > 1 || remembersLoadBalancers() ? List.of(problem) : List.of());
         }
     }

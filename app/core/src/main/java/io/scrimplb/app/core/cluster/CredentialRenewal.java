@@ -24,12 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a member's credential up to date. Thread-safe.
+ * Keeps a member's credential up to date by requesting a new one from a load balancer. Thread-safe.
  *
- * <p>When the member meets a load balancer with an unknown secret, it requests a new credential at once.
+ * <p>It does so at once if a load balancer uses a cluster secret that this member does not know, which is a sign that
+ * the secret has been rotated.
  *
- * <p>A backend with a join token also sends a request right after joining, to get a credential of its own. It repeats
- * the request once a day, to stay in the member list.
+ * <p>A backend that joined with a token also asks right after joining, to get a credential of its own. It asks again
+ * once a day, so that it stays in the cluster's list of machines.
  */
 public final class CredentialRenewal implements AutoCloseable {
     static final Duration REGULARLY = Duration.ofDays(1);
@@ -60,7 +61,8 @@ public final class CredentialRenewal implements AutoCloseable {
     /**
      * Creates an instance.
      *
-     * @param revoked called with {@link Enrollment.Answer#revoked} before this member starts using its new credential
+     * @param revoked receives the ids of revoked credentials that the load balancer sends along with a new credential.
+     *     It is called before this member switches to the new one
      */
     public CredentialRenewal(ClusterIdentity identity, Role role, Consumer<Set<String>> revoked) {
         this.identity = identity;
@@ -85,8 +87,8 @@ public final class CredentialRenewal implements AutoCloseable {
     }
 
     /**
-     * Saves the addresses of the cluster's current load balancers for use after a restart. This applies only to a
-     * backend that finds its cluster through saved addresses, such as one that joined by invitation.
+     * Saves the addresses of the current load balancers, so that an invited backend can find them after a restart. Does
+     * nothing for members that get those addresses from their configuration.
      */
     public void viewChanged() {
         if (role == Role.BACKEND && identity.remembersLoadBalancers()) {

@@ -21,12 +21,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A machine's request to obtain or renew a credential from a load balancer. The request and the response are JSON.
  *
+ * <p>Two keys can be involved. A new machine authenticates the connection with the key of its invitation or join token,
+ * but asks for a credential for a key of its own. In a renewal, both keys are the same.
+ *
  * @param role the machine's role
  * @param host the machine's host name
- * @param publicKey normally the key that the machine authenticates with. A machine that authenticates with an
- *     invitation or join token sends its own key instead
- * @param proof proves that the machine owns {@code publicKey}. The machine creates it by calling {@link
- *     MachineKey#proofFor} with the ID of the key that it authenticates with
+ * @param publicKey the machine's own key
+ * @param proof proves that the machine owns {@code publicKey}. It is the result of {@link MachineKey#proofFor} for the
+ *     ID of the key that authenticated the connection
  */
 public record Enrollment(
         Role role, String host, @JsonProperty("key") String publicKey, String proof) {

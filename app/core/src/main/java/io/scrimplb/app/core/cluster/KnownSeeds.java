@@ -12,10 +12,11 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Adds two kinds of addresses to a provider's seeds. The first are the load balancers that this member remembers.
+ * Extends the configured seeds, which are the addresses at which a member looks for load balancers. It adds the load
+ * balancers that this member has seen before.
  *
- * <p>The second is this machine's private address, which is added for each loopback seed. A load balancer without a
- * cluster secret listens only on that address, so {@code --join localhost} would otherwise fail.
+ * <p>If a seed is {@code localhost}, it also adds this machine's private address. A load balancer without a cluster
+ * secret listens only there, so {@code --join localhost} would otherwise fail.
  */
 public final class KnownSeeds implements SeedProvider {
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "::1");

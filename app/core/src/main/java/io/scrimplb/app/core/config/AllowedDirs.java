@@ -23,11 +23,11 @@ public record AllowedDirs(Optional<List<Path>> only) {
     }
 
     /**
-     * Returns a copy that also allows a path given by the operator.
+     * Returns a copy that also allows {@code named}, a path that the operator has chosen.
      *
-     * <p>A path inside an allowed directory must not get an entry of its own. If {@code /srv/site} were listed beside
-     * {@code /srv}, anyone who can write to {@code /srv} could replace it with a link to {@code /etc}, which would then
-     * be allowed.
+     * <p>If the path is already inside an allowed directory, nothing is added. This matters for security, because links
+     * in the listed paths are followed. If {@code /srv/site} were listed as well as {@code /srv}, anyone who can write
+     * to {@code /srv} could turn it into a link to {@code /etc}, and {@code /etc} would become allowed.
      */
     AllowedDirs with(Path named) {
         return only.filter(
@@ -36,7 +36,10 @@ public record AllowedDirs(Optional<List<Path>> only) {
                 .orElse(this);
     }
 
-    /** Returns whether a path is allowed, after resolving symbolic links in the part of it that currently exists. */
+    /**
+     * Returns whether {@code path} is inside an allowed directory once symbolic links are resolved. The path need not
+     * exist yet.
+     */
     public boolean contains(Path path) {
         return only.isEmpty() || enclosing(resolved(path)).isPresent();
     }

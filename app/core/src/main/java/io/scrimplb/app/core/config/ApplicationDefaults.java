@@ -50,7 +50,10 @@ public final class ApplicationDefaults {
     private final Mapping common;
     /** The operator's overrides by application name, for the applications that have any. */
     private final Map<String, SettingsDocument> overrides;
-    /** Whether all filters that apply to every application could be parsed. */
+    /**
+     * False if the operator's document for all applications has filters that cannot be parsed. No application is served
+     * in that case, because those filters might restrict access.
+     */
     private final boolean complete;
 
     private final ApplicationSettings settings;
@@ -129,10 +132,10 @@ public final class ApplicationDefaults {
     }
 
     /**
-     * Returns the settings to announce to parent load balancers. These are all explicit settings except the ones that
-     * only this load balancer applies.
+     * Returns an application's settings as they are announced to the parent load balancers, which sit in front of this
+     * one in a tree. Built-in defaults are left out, and so are settings that a parent must not apply a second time.
      *
-     * @param own see {@link #of}
+     * @param own the application's own settings as a JSON object, or null if it has none
      * @return a JSON object, or empty if nothing is set
      */
     public Optional<String> forParents(String application, @Nullable String own) {
@@ -178,9 +181,9 @@ public final class ApplicationDefaults {
         boolean readable = complete && above.complete();
         if (own != null) {
             ProblemList problems = new ProblemList();
-            // Parse long settings, such as those with embedded error pages, without the usual size limits. This is
-            // safe: they either come from the load balancer's own configuration, or passed a length check when they
-            // were announced.
+            // Settings with embedded error pages can exceed the parser's usual limits, so lift the limits for long
+            // text. This is safe, because the length of a backend's settings was checked when they arrived. Any other
+            // text comes from this load balancer's own configuration.
             DocumentParser parser = own.length() > WireLimits.SETTINGS_CHARS
                     ? DocumentParser.unlimited("settings", problems)
                     : new DocumentParser("settings", problems);
@@ -233,8 +236,9 @@ public final class ApplicationDefaults {
     }
 
     /**
-     * Returns the names of the applications whose settings may differ under {@code other}. An empty optional means that
-     * any application may be affected.
+     * Compares these defaults with {@code other} and returns the names of the applications whose overrides differ.
+     * Returns an empty optional if the defaults for all applications differ, because any application may then be
+     * affected.
      */
     public Optional<Set<String>> differences(ApplicationDefaults other) {
         return complete == other.complete && JsonText.of(common).equals(JsonText.of(other.common))

@@ -17,13 +17,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application as the configuration defines it, together with the settings that are never announced. On a backend, a definition
- * describes one endpoint, so several definitions may have the same name. On a load balancer, it describes a static backend.
+ * An application as it is configured on this machine, including local details that other members never see.
  *
- * @param application what load balancers learn. If there is a local target, the constructor adds its {@linkplain LocalTarget#content content}
+ * <p>On a backend, each definition describes one endpoint, so an application with two endpoints has two definitions
+ * with the same name. On a load balancer, a definition describes an entry of {@code static-backends}.
+ *
+ * @param application the part that is announced to load balancers. If {@code local} is present, the constructor adds a
+ *     {@linkplain LocalTarget#content description} of it
  * @param local the directory or Unix socket for which this process opens a port
- * @param sleep empty if the application is never stopped
- * @param addresses the addresses of a static backend; empty if it has a local target, or if a filter answers all requests
+ * @param sleep when to stop the idle application; empty if it is never stopped
+ * @param addresses the addresses of a static backend; empty if {@code local} is present, or if a filter answers all
+ *     requests
  */
 public record ApplicationDefinition(
         Application application, Optional<LocalTarget> local, Optional<SleepConfig> sleep, List<HostPort> addresses) {
@@ -72,7 +76,7 @@ public record ApplicationDefinition(
         return new ApplicationDefinition(moved, Optional.empty(), sleep, addresses);
     }
 
-    /** Returns a copy that is served from a local target instead of its present address. */
+    /** Returns a copy that is served from the given directory or Unix socket instead of its current address. */
     public ApplicationDefinition at(LocalTarget target) {
         return new ApplicationDefinition(
                 application.at(Application.NO_PORT, null), Optional.of(target), sleep, addresses);
@@ -102,9 +106,9 @@ public record ApplicationDefinition(
     }
 
     /**
-     * Returns whether two definitions may have the same name because they are endpoints of one application. That
-     * requires different targets and identical routes. With different routes, they are most likely separate
-     * applications whose name was copied by mistake.
+     * Returns whether this definition and {@code other} are two endpoints of one application, and may therefore share a
+     * name. They must have the same routes but listen in different places. If the routes differ, they are probably
+     * separate applications whose name was copied by mistake.
      */
     boolean isAnotherEndpointOf(ApplicationDefinition other) {
         boolean samePlace = application.applicationPort() == other.application.applicationPort()

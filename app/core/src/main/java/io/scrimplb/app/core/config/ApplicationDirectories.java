@@ -28,9 +28,10 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
     }
 
     /**
-     * Returns the file for a new application, as {@link ApplicationFile#with} makes it. It may have errors.
+     * Builds the file for a new application, without writing it to disk. The caller must check the result for
+     * validation errors.
      *
-     * @throws IOException if there is no directory for it
+     * @throws IOException if there is no directory in which the file could be stored
      */
     public ApplicationFile create(ApplicationFlag flag, ObjectNode settings) throws IOException, UneditableException {
         ApplicationDirectory writable = common.filter(
@@ -42,9 +43,11 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
     }
 
     /**
-     * Returns the file relocated to this process's private application directory, if it is invalid where it is but
-     * valid there. This can happen because the private directory has fewer restrictions, for example on the paths that
-     * may be served. Otherwise returns the file unchanged.
+     * Tries to make an invalid file valid by placing it in this process's private application directory, which has
+     * fewer restrictions. For example, a file there may serve a path outside {@code allowed-dirs}. Nothing is written
+     * to disk.
+     *
+     * @return the relocated file, or {@code file} itself if it is already valid or cannot be fixed in this way
      */
     public ApplicationFile privateIfNecessary(ApplicationFile file, String name) {
         if (file.errors().isEmpty() || own.isEmpty()) {

@@ -47,8 +47,8 @@ public final class ApplicationDirectory {
     /** Maximum number of files. A larger number suggests that the wrong directory is configured. */
     public static final int MAX_FILES = 1000;
     /**
-     * Size limit for a file, enough for about 400 applications. Reading a file needs up to 60 times its size in memory.
-     * At this limit that is 8 MiB, a quarter of a small backend's 32 MiB heap.
+     * Maximum size of one application file, enough for about 400 applications. Parsing takes up to 60 times the file's
+     * size in memory, so a file of this size needs 8 MiB. That is already a quarter of a small backend's heap.
      */
     static final int MAX_FILE_BYTES = 128 * 1024;
     /** Maximum total size of the files. Anything larger would not fit in an announcement. */
@@ -83,14 +83,14 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * A snapshot of the directory's content.
+     * The result of reading all files in the directory.
      *
      * @param applications one definition per endpoint, ordered by file name
      * @param problems errors in skipped files, and missing error pages
      * @param warnings one-line warnings
-     * @param outdated the applications that are still served although their file has a problem, keyed by file
-     * @param closed the routes of the skipped definitions; see {@link ApplicationDefinition#closed}
-     * @param files the defining file of each application, keyed by application name
+     * @param outdated for each file with a problem, the names of its applications that are still being served
+     * @param closed placeholders that block the routes of skipped definitions; see {@link ApplicationDefinition#closed}
+     * @param files the file that defines each application, keyed by application name
      */
     public record Reading(
             List<ApplicationDefinition> applications,
@@ -119,12 +119,12 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * The result of reading one file. It contains no applications if the file has any problem other than missing error
-     * pages.
+     * The result of reading one file. An invalid file yields no applications. A missing error page is listed as a
+     * problem, but does not make the file invalid.
      *
      * @param text the file's text; empty if the file could not be read
-     * @param named the referenced files that were also read
-     * @param closed the routes that could be recovered from an invalid file
+     * @param named the other files that this file refers to, such as error pages and CA certificates
+     * @param closed for an invalid file, placeholders that keep its requests from reaching other applications
      */
     record FileReading(
             Path file,
@@ -182,8 +182,8 @@ public final class ApplicationDirectory {
     record Listing(Map<String, Path> files, List<ConfigProblem> problems, boolean complete, String identity) {}
 
     /**
-     * Matches the name of an application file. Group 1 captures the name without the extension and without {@code
-     * .scrimp}. That is the default name for the applications in the file.
+     * Matches the name of an application file, such as {@code blog.yaml} or {@code blog.scrimp.json}. Group 1 captures
+     * the default application name, which is {@code blog} in both examples.
      */
     private static final Pattern FILE_NAME =
             Pattern.compile("(?!scrimp\\.[a-z]+$)([^.].*?)(?:\\.scrimp)?\\.(?:json|ya?ml)", Pattern.DOTALL);
@@ -197,8 +197,8 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * Reads all files and returns the one that defines the application. If there is no valid definition, returns an
-     * invalid file that was apparently meant to define the application.
+     * Returns the file that defines the application {@code name}. If no valid file does, falls back to an invalid file
+     * that is named after the application or appears to define it. Each call reads the files from disk.
      */
     public Optional<ApplicationFile> find(String name) {
         Optional<ApplicationFile> invalid = Optional.empty();
@@ -220,7 +220,10 @@ public final class ApplicationDirectory {
         return invalid;
     }
 
-    /** Returns a file for a new application, under a name that is not in use. It is empty, and does not exist yet. */
+    /**
+     * Chooses an unused file name for a new application and returns an empty file with that name. Nothing is written to
+     * disk.
+     */
     public ApplicationFile create(String name) {
         String stem = defaultName(Path.of(name + ".yaml")).isPresent() ? name : "application-" + name;
         Path path = directory.resolve(stem + ".yaml");

@@ -90,7 +90,7 @@ public final class ApplicationFile {
         return new ApplicationFile(directory, directory.read(path(), text));
     }
 
-    /** Returns a version of this file that represents its deletion. */
+    /** Returns an empty version of this file. Saving that version deletes the file from disk. */
     public ApplicationFile deleted() {
         return new ApplicationFile(directory, FileReading.empty(path()));
     }
@@ -112,14 +112,14 @@ public final class ApplicationFile {
     }
 
     /**
-     * Returns a version of this file with one application updated. The flag is applied first, and then {@code
-     * settings}. The application's other keys are unchanged.
+     * Returns a version of this file in which the application named by {@code flag} is updated. The values from {@code
+     * flag} are applied first, then those from {@code settings}. All other keys are kept.
      *
-     * <p>An application can have several entries in the file, one per endpoint. Setting its target is then ambiguous,
-     * and so is changing a setting that differs between the entries.
+     * <p>The file may list the application several times, once per endpoint. In that case all its entries are updated.
+     * A change is refused if it would erase a difference between them, for example by giving them all the same port.
      *
      * @param settings the keys to replace; a null value removes its key
-     * @throws IllegalArgumentException if the change is ambiguous
+     * @throws IllegalArgumentException if the change is refused
      */
     public ApplicationFile with(ApplicationFlag flag, ObjectNode settings) throws UneditableException {
         boolean isNew = text().isEmpty();
@@ -158,7 +158,10 @@ public final class ApplicationFile {
         return withText(isNew ? DocumentEditor.yaml((ObjectNode) editor.get(JsonPointer.empty())) : editor.text());
     }
 
-    /** Translates a flag to the keys that it sets or removes. */
+    /**
+     * Returns the edits that {@code flag} makes to the existing file entry {@code present}. A null value in the result
+     * means that the key is removed.
+     */
     private ObjectNode changes(ApplicationFlag flag, JsonNode present, boolean isNew) {
         ObjectNode changes = (ObjectNode) toJson(flag.toNode(ValueOrigin.DEFAULT));
         boolean hasVersion = ApplicationVersion.versionIn(flag.name()).isPresent();
@@ -200,8 +203,8 @@ public final class ApplicationFile {
     }
 
     /**
-     * Returns the name or alias that an entry already uses for a key, or the preferred name if the entry does not have
-     * the key.
+     * Returns how to spell the key {@code name} when editing {@code entry}. Some keys have aliases, such as {@code
+     * port} for {@code application-port}, and an edit must reuse the spelling that is already in the file.
      */
     private static String spelling(String name, JsonNode entry) {
         for (Key<?> key : ApplicationSchema.APPLICATION.keys()) {

@@ -60,7 +60,7 @@ public record ApplicationFlag(
         paths = List.copyOf(paths);
     }
 
-    /** Returns the target and the routes of an endpoint. */
+    /** Returns the flag that describes an existing definition: its name, target, protocol and routes. */
     public static ApplicationFlag of(ApplicationDefinition endpoint) {
         Application application = endpoint.application();
         boolean hasTarget = endpoint.local().isPresent() || application.hasPort();

@@ -36,7 +36,10 @@ public final class ApplicationLabels {
     /** The prefix of all labels. */
     public static final String ROOT = "scrimp";
 
-    /** Limits the recursion. The deepest key has eight parts. */
+    /**
+     * Maximum number of dot-separated parts in a label name, which limits the depth of recursion. The longest valid
+     * name has eight parts.
+     */
     private static final int MAX_PARTS = 16;
 
     private static final ObjectType TYPE = ApplicationSchema.withCommon(
@@ -92,11 +95,11 @@ public final class ApplicationLabels {
     }
 
     /**
-     * Builds the configuration node for one key.
+     * Converts the labels of one configuration key and its nested keys into a tree.
      *
      * @param type the key's type, or null for an unknown key, which schema validation reports later
-     * @param below the labels under this key, keyed by the remainder of their names; the empty name holds the key's own
-     *     value
+     * @param below the labels, with the key's own name removed from the front. For the key {@code hsts}, the label
+     *     {@code hsts.max-age} appears as {@code max-age}, and the label {@code hsts} as the empty string
      */
     private ConfigNode node(@Nullable ValueType<?> type, SortedMap<String, String> below, String path) {
         String own = below.get("");

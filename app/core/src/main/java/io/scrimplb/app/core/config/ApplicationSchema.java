@@ -185,7 +185,10 @@ final class ApplicationSchema {
         return LocalTargetSchema.atEachAddress(toConfig(values, allowed), values, allowed);
     }
 
-    /** Reads the definition of an application on a backend, without its {@code address}. The name may end in a version. */
+    /**
+     * Converts a backend's application to a definition. If the name ends in a version, that suffix is split off and
+     * serves as the default for {@code version}. The {@code address} key is left for the caller to apply.
+     */
     static ApplicationDefinition toConfig(Values values, AllowedDirs allowed) {
         ApplicationDefinition written = toDefinition(values, allowed);
         String version = values.find(VERSION)
@@ -196,7 +199,10 @@ final class ApplicationSchema {
                 .withVersion(version));
     }
 
-    /** Reads an application or a static backend as it is written, without its addresses. */
+    /**
+     * Converts the keys that applications and static backends have in common to a definition. The name is used exactly
+     * as written. The caller adds any list of addresses.
+     */
     static ApplicationDefinition toDefinition(Values values, AllowedDirs allowed) {
         Application application = Application.named(values.need(NAME))
                 .withProtocol(values.need(PROTOCOL))

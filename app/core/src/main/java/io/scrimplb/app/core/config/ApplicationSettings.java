@@ -32,7 +32,10 @@ public record ApplicationSettings(
         return !SettingsSchema.names(Setting.Trait.NOT_FOR_PARENTS).contains(key);
     }
 
-    /** Returns whether the setting with this key protects the application. */
+    /**
+     * Returns whether {@code key} is a security setting, such as {@code filters}. An application with an invalid
+     * security setting is not served.
+     */
     public static boolean protects(String key) {
         return SettingsSchema.names(Setting.Trait.PROTECTIVE).contains(key);
     }
@@ -46,10 +49,11 @@ public record ApplicationSettings(
     }
 
     /**
-     * Returns whether this filter causes an application's routes to stay blocked after the application disappears.
-     * Blocking keeps the requests from reaching another, unprotected application.
+     * Returns whether an application with this filter must have its routes blocked after it disappears. Otherwise,
+     * requests for a password-protected {@code /admin}, for example, could fall through to an unprotected application
+     * at {@code /}.
      *
-     * <p>All protective filters have this effect except the body size limit, which only describes what one particular
+     * <p>This applies to all protective filters except the body size limit, which only describes what one particular
      * application can handle.
      */
     public static boolean outlastsItsApplication(FilterSpec filter) {

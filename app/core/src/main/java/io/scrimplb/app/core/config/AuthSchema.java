@@ -27,7 +27,10 @@ public final class AuthSchema {
 
     private static final int MIN_COST = 4;
 
-    /** Maximum number of groups. Each group adds up to 11 characters to the URL of the redirect to the provider. */
+    /**
+     * Maximum number of groups in an {@code auth} filter. Each group lengthens the URL that sends users to the OpenID
+     * Connect provider by up to 11 characters.
+     */
     private static final int MAX_GROUPS = 64;
 
     private static final ScalarType<String> USER = new ScalarType<>("user name", text -> {

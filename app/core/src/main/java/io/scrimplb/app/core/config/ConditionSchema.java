@@ -129,9 +129,11 @@ final class ConditionSchema {
     }
 
     /**
-     * Checks the conditions of a filter entry, and returns the keys that can never match a non-HTTP connection.
+     * Returns the keys in a filter's {@code when} and {@code unless} conditions that cannot be evaluated without HTTP,
+     * such as {@code paths} or {@code methods}.
      *
-     * @param named whether the client sends a host name, as it does with TLS
+     * @param named whether the client sends a host name even without HTTP, as with TLS. If so, {@code domains} can be
+     *     evaluated
      */
     static List<Key<?>> beyondConnections(Values entry, boolean named) {
         List<Values> conditions = new ArrayList<>(entry.find(UNLESS).orElse(List.of()));

@@ -84,8 +84,8 @@ public final class ConfigChecks {
         boolean announced = target.equals(ApplicationSchema.APPLICATION_PORT);
         Map<String, ValueOrigin> seen = new HashMap<>();
         for (Values application : applications) {
-            // Require a target, unless a "respond" filter answers all requests. Skip the check if the filters could not
-            // be parsed, because they may include such a filter.
+            // An application needs a port, an address or a directory, unless a "respond" filter answers all its
+            // requests. If its filters could not be parsed, we cannot tell, so report nothing here.
             if (!application.has(target)
                     && !LocalTargetSchema.isLocal(application)
                     && application.find(SettingsSchema.OWN_FILTERS).isPresent()

@@ -40,7 +40,7 @@ public final class ConfigLoader {
     /** The environment variable that specifies the configuration file. */
     private static final String FILE_VARIABLE = "SCRIMP_CONFIG";
 
-    /** The keys for {@link #loadToLocate}. */
+    /** The keys that a command needs in order to find a running process; see {@link #loadToLocate}. */
     private static final List<String> LOCATING = List.of(
             "lb",
             "admin-address",
@@ -90,8 +90,9 @@ public final class ConfigLoader {
     }
 
     /**
-     * If a backend has {@code only-containers} set, removes {@code application-config-dir} and all configured
-     * applications except those from flags. The load balancer on the same machine serves the removed ones.
+     * Implements {@code only-containers}, which lets a backend share a configuration file with the load balancer on its
+     * machine. The load balancer serves the configured applications, so this method removes them and {@code
+     * application-config-dir} from the backend's configuration. Applications given with {@code --app} are kept.
      *
      * <p>Call this before validation, because the removed settings may refer to files that only the load balancer can
      * read.
@@ -128,8 +129,9 @@ public final class ConfigLoader {
     }
 
     /**
-     * Loads only the keys that a command needs to locate a running process. The other keys may have become invalid
-     * since the process started, or may depend on its flags and environment.
+     * Loads just enough of an invalid configuration for a command to find the running process, such as the admin
+     * address and token. Errors in other keys should not stop the command: the file may have been edited since the
+     * process started, or may use variables that only that process has.
      *
      * @param failure the exception from {@link #load}; rethrown if it concerns one of the needed keys or the whole file
      */
@@ -263,8 +265,10 @@ public final class ConfigLoader {
     }
 
     /**
-     * If the file was unreadable, throws an exception with the problems found so far. Continuing would only add
-     * misleading errors: keys would be reported as missing although the file may contain them.
+     * Throws the problems found so far, if there are any.
+     *
+     * @param readable true to continue instead, so that further problems can be collected. After an unreadable file,
+     *     continuing would only add misleading errors about missing keys
      */
     private static void failOn(ProblemList problems, boolean readable) throws ConfigException {
         if (!problems.isEmpty() && !readable) {

@@ -45,7 +45,10 @@ public final class ConfigSchema {
                 .toList();
     }
 
-    /** Returns the sections at the given place that are present in the configuration, with their values. */
+    /**
+     * Returns the parsed values of each feature module's section that belongs at {@code place}. Sections that are
+     * absent from the configuration are left out.
+     */
     Map<ConfigSection, Values> presentSections(Place place, Values root) {
         Optional<Values> parent =
                 root.find(place == Place.BACKEND ? ScrimpSchema.BACKEND_CONFIG : ScrimpSchema.LOAD_BALANCER_CONFIG);
@@ -61,7 +64,10 @@ public final class ConfigSchema {
         return present;
     }
 
-    /** Converts the sections of a role to their records. Call it only if there are no problems. */
+    /**
+     * Converts the feature modules' sections for {@code role} into their configuration records. The configuration must
+     * already have passed validation.
+     */
     List<Record> toRecords(Role role, Values root) {
         List<Record> records = new ArrayList<>();
         for (Place place : Place.values()) {

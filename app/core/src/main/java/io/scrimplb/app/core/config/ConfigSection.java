@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An object or a list in {@code load-balancer-config} or {@code backend-config} that belongs to a feature module. The module declares its keys, checks
- * them, and converts them to a record, which it gets back from {@link LoadBalancerConfig#section} or {@link BackendConfig#section}.
- * Implementations have no state.
+ * The part of {@code load-balancer-config} or {@code backend-config} that belongs to one feature module, such as {@code
+ * acme}. An implementation declares the section's keys, validates them, and converts them to a record. At run time, the
+ * module obtains that record from {@link LoadBalancerConfig#section} or {@link BackendConfig#section}. Implementations
+ * are stateless.
  */
 public interface ConfigSection {
     /**
@@ -46,8 +47,10 @@ public interface ConfigSection {
     }
 
     /**
-     * Returns the section's configuration key. If the section is an object, as most are, the other methods receive that
-     * object's values. If the section is a list, they receive the enclosing object's values.
+     * Returns the key under which this section is written in the configuration file.
+     *
+     * <p>The key usually holds an object, which is passed to the other methods as {@code section}. If the key holds a
+     * list, they receive the parent object instead, and look up the list in it.
      */
     Key<?> key();
 

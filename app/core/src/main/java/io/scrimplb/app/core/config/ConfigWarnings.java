@@ -21,9 +21,15 @@ import java.util.Set;
 
 /** Warns about values that are valid but have no effect, or are less secure than most users want. */
 public final class ConfigWarnings {
-    /** The largest private IPv4 network is 10.0.0.0/8. */
+    /**
+     * An IPv4 network with a shorter prefix must include public addresses, because the largest private network is
+     * 10.0.0.0/8.
+     */
     private static final int SHORTEST_IPV4_PREFIX = 8;
-    /** The largest private IPv6 network is fc00::/7. */
+    /**
+     * An IPv6 network with a shorter prefix must include public addresses, because the largest private network is
+     * fc00::/7.
+     */
     private static final int SHORTEST_IPV6_PREFIX = 7;
 
     private final List<String> warnings = new ArrayList<>();

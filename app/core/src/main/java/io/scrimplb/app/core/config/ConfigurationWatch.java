@@ -71,8 +71,9 @@ public final class ConfigurationWatch {
     }
 
     /**
-     * Detects errors in a file that was edited but not yet reloaded. A modified file is validated once it is unchanged
-     * between two calls. Nothing is applied.
+     * Validates the configuration file if it has been edited, so that errors are reported before the next reload.
+     * Nothing is applied. Call this periodically: to avoid reading a half-written file, it waits until two consecutive
+     * calls see the same size and modification time.
      */
     public void check() {
         if (file.isEmpty() || !loading.tryLock()) {

@@ -32,20 +32,20 @@ final class DirectoryScan {
     /** An invalid file that is unchanged for this long is assumed to be completely written. */
     static final Duration SETTLE = Duration.ofMillis(500);
     /**
-     * The granularity of file timestamps. A file modified within this time is always reread, because it could change
-     * again without getting a new timestamp.
+     * The coarsest file timestamp resolution that we expect. Two writes this close together may get the same timestamp,
+     * so a file that was modified this recently is always read again.
      */
     static final Duration TIME_PRECISION = Duration.ofSeconds(2);
 
     /**
-     * How long a directory may be missing or replaced by an empty one before this is reported. It is missing for a
-     * moment while it is renamed or remounted.
+     * How long to wait before reporting that the directory has disappeared or been replaced by an empty one. The delay
+     * avoids a false alarm during a rename or remount.
      */
     static final Duration MISSING_GRACE = Duration.ofSeconds(5);
 
     /**
-     * Maximum total size of the last valid texts kept for broken files. The directory's size limit covers only the
-     * current file contents.
+     * Maximum number of characters kept in memory for the last valid versions of files that are now invalid. These old
+     * versions do not count towards the directory's size limit, so they need a limit of their own.
      */
     static final int MAX_OUTDATED_CHARS = ApplicationDirectory.MAX_BYTES;
 
@@ -73,12 +73,13 @@ final class DirectoryScan {
     private record Stamp(long size, Instant modified, String fileKey) {}
 
     /**
-     * The state of a previously scanned file.
+     * What the previous scan found out about a file.
      *
-     * @param stamps the stamps of the file and of the files it refers to
-     * @param latest the most recently read content
-     * @param inForce the content in effect
-     * @param invalidSince when the current invalid content was first seen; empty if the content is valid or has settled
+     * @param stamps the metadata of the file and of the files it refers to, for detecting changes
+     * @param latest the most recently read content, which may be invalid
+     * @param inForce the content being served, which is the last valid one
+     * @param invalidSince when the invalid content was first seen; empty if the content is valid or its errors have
+     *     already been reported
      */
     private record KnownFile(
             List<Stamp> stamps, FileReading latest, FileReading inForce, Optional<Instant> invalidSince) {}
@@ -106,9 +107,9 @@ final class DirectoryScan {
         forgetTextsBeyondLimit();
         first = false;
         beforeRestart = Map.of();
-        // If listing fails, keep the directory's last known identity (such as its inode). Should a failing network
-        // share be unmounted next, the scan then sees that the directory was replaced, instead of concluding that all
-        // files were deleted.
+        // Record the directory's identity (its inode) only after a successful listing. A network share may first fail
+        // and then be unmounted. The old identity lets us recognize the empty mount point as a different directory,
+        // rather than conclude that all files were deleted.
         identity = listing.complete() ? listing.identity() : identity;
         return combined(listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()));
     }
@@ -218,8 +219,9 @@ final class DirectoryScan {
     }
 
     /**
-     * Reports an invalid file once it has been unchanged for {@link #SETTLE}. Its last valid content stays in effect,
-     * unless the only problem is a missing error page.
+     * Decides what to serve for a file that has problems. The file may be half written, so nothing changes until it has
+     * been stable for {@link #SETTLE}. After that, the problems are reported and the last valid content stays in use. A
+     * file that only lacks an error page is still usable, so its new content is served.
      */
     private KnownFile settle(List<Stamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
         if (!first && Duration.between(since, now).compareTo(SETTLE) < 0) {

@@ -26,9 +26,11 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Reads environment variables. A variable's name is {@code SCRIMP_} and the full name of the key. With {@code _FILE} at
- * its end, the value is read from a file. Lists are separated by commas; objects and lists of objects are written as
- * JSON. An empty variable counts as not set, because compose files set unknown variables to an empty string.
+ * Reads configuration values from environment variables. For example, {@code SCRIMP_ADMIN_TOKEN} sets {@code
+ * admin-token}, and {@code SCRIMP_ADMIN_TOKEN_FILE} names a file that contains the value.
+ *
+ * <p>Lists are separated by commas. Objects and lists of objects are written as JSON. An empty variable counts as
+ * unset, because Compose replaces undefined variables with an empty string.
  */
 final class EnvironmentLayer {
     private static final String PREFIX = "SCRIMP_";
@@ -86,9 +88,10 @@ final class EnvironmentLayer {
     }
 
     /**
-     * Reads all variables that start with {@code SCRIMP_}.
+     * Reads all variables that start with {@code SCRIMP_}, and reports those that match no configuration key.
      *
-     * @param referenced variables that the file uses as <code>${…}</code>, which need not be keys
+     * @param referenced the variables that the configuration file uses in <code>${…}</code>; these are never reported
+     *     as unknown
      */
     Mapping read(Set<String> referenced) {
         Mapping layer = Mapping.empty(ValueOrigin.DEFAULT);

@@ -28,7 +28,10 @@ import java.util.Optional;
  */
 final class InlinedFiles {
 
-    /** Maximum total size inlined into one application file, which could refer to the same file thousands of times. */
+    /**
+     * Maximum number of characters inlined into one application file. Without a limit, a small file could exhaust
+     * memory by referring to the same page thousands of times.
+     */
     private static final int MAX_CHARS_OF_DIRECTORY_FILE = WireLimits.MESSAGE_BYTES;
 
     private static final String WITHOUT_PAGE = "; until then, clients get the default page";
@@ -142,8 +145,8 @@ final class InlinedFiles {
         if (AuthSchema.AUTH.matches(parent) && AuthSchema.CLIENT_CA.matches(key)) {
             return Optional.of(Kind.AUTHORITIES);
         }
-        // Under error-pages, treat only HTTP statuses as pages. A page whose file is missing is skipped, so a security
-        // setting that was indented here by mistake would otherwise be dropped instead of failing validation.
+        // Treat a key under error-pages as a page only if it is an HTTP status. Suppose a security setting is indented
+        // here by mistake. It must fail validation, rather than be dropped as a page whose file is missing.
         return ErrorPageSchema.ERROR_PAGES.matches(parent) && ErrorPageSchema.isStatus(key)
                 ? Optional.of(Kind.PAGE)
                 : Optional.empty();

@@ -62,9 +62,9 @@ final class LayerMerge {
     }
 
     /**
-     * Prevents an override from dropping an application's protective settings, such as its filters. If {@code element}
-     * overrides a same-named application in {@code lower}, the result inherits the protective settings from {@code
-     * lower}. Any other element is returned unchanged.
+     * Keeps an application's security settings, such as its filters, when a flag or environment variable redefines the
+     * application. If {@code lower} has an application with the same name as {@code element}, its security settings are
+     * merged into the result. Otherwise {@code element} is returned unchanged.
      */
     private static ConfigNode keepingProtection(ConfigNode element, Sequence lower) {
         if (element instanceof Mapping application

@@ -42,9 +42,8 @@ public record LoadedConfig(
     }
 
     /**
-     * Returns a load balancer's effective values, taking the cluster's shared configuration into account. The shared
-     * application defaults override the local defaults in {@link #values}. Overrides for individual applications are
-     * not included.
+     * Returns {@link #values} with the cluster-wide application defaults from {@code shared} applied on top. Settings
+     * that {@code shared} has for individual applications are not included.
      */
     public List<EffectiveValue> valuesWith(SharedConfig shared) {
         String section = ScrimpSchema.LOAD_BALANCER_CONFIG.name();
@@ -68,8 +67,8 @@ public record LoadedConfig(
     }
 
     /**
-     * Adds the inherited timeouts to an application's values. An application inherits each of the load balancer's
-     * timeouts unless it overrides that timeout.
+     * Completes {@code own}, the effective values of one application. For each timeout that the application does not
+     * set, adds the load balancer's value.
      */
     public void addInheritedTimeouts(List<EffectiveValue> own) {
         String section = TimeoutSchema.OWN_TIMEOUTS.name();

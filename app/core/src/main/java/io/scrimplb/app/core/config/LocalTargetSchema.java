@@ -33,7 +33,7 @@ final class LocalTargetSchema {
 
     static final String UNIX = "unix:";
 
-    /** The kernel has 108 bytes for the path of a socket. Java leaves two of them unused. */
+    /** Maximum length of a Unix socket path. The kernel has room for 108 bytes, but Java accepts only 106. */
     private static final int MAX_SOCKET_BYTES = 106;
 
     static final ScalarType<Path> DIRECTORY = new ScalarType<>("directory", LocalTargetSchema::absolute);

@@ -162,7 +162,12 @@ public record Overrides(
         return LayerMerge.merge(schema, Mapping.of(ValueOrigin.DEFAULT, values), below);
     }
 
-    /** Returns the values that the flags set in the sections of {@code owner}, keyed by section name. */
+    /**
+     * Returns the values that the flags set in the feature modules' sections, keyed by section name.
+     *
+     * @param owner the role whose sections are wanted
+     * @param running the role being started, if any. The result is empty if this is the other role
+     */
     private Map<String, ConfigNode> valuesFor(ConfigSchema schema, Role owner, Optional<Role> running) {
         Map<String, ConfigNode> values = new LinkedHashMap<>();
         if (running.orElse(owner) != owner) {

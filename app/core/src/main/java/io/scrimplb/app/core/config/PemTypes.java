@@ -73,7 +73,10 @@ public final class PemTypes {
                 + " KiB of certificates in PEM format");
     });
 
-    /** CA certificates given inline instead of as a file name, for authors on other machines. */
+    /**
+     * The type for CA certificates given as PEM text instead of a file name. It is used in the cluster's shared
+     * configuration, which cannot refer to the files of any one machine.
+     */
     static final ScalarType<Authorities> INLINE_AUTHORITIES = new ScalarType<>("certificates in PEM format", text -> {
         try {
             String pem = Pem.of(CertificateChains.read(text.getBytes(StandardCharsets.UTF_8)));

@@ -76,8 +76,8 @@ public final class ProviderSchema {
             });
 
     /**
-     * A type that accepts the keys of all seed providers. It is used to read environment variables, when the provider
-     * may not be known yet because another source, such as the file, selects it.
+     * A type that accepts the keys of all seed providers. Environment variables are read with this type, because the
+     * chosen provider is not known until they have been merged with the file and the flags.
      */
     public static final ObjectType ANY = anyProvider();
 

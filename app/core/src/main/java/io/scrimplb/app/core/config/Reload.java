@@ -102,8 +102,9 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     }
 
     /**
-     * Returns the key to report as needing a restart when the value at {@code path} changes. Returns empty if a reload
-     * applies the value or the role ignores it.
+     * Decides whether a change to the value at {@code path} requires a restart.
+     *
+     * @return the key to show to the operator if it does, otherwise empty
      */
     private static Optional<String> fixedKey(String path, Role role, List<String> fixed) {
         if (!path.startsWith(BALANCER)) {

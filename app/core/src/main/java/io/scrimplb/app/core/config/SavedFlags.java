@@ -97,8 +97,8 @@ public final class SavedFlags {
     }
 
     /**
-     * Checks that no environment variable overrides a saved value. Flags take precedence over variables, but values in
-     * the file do not.
+     * Checks that each flag still takes effect after it has been saved to the file. An environment variable can prevent
+     * this: it loses against a flag, but wins against the file.
      */
     private static void checkNotOverridden(LoadedConfig wanted, LoadedConfig saved) throws ConfigException {
         Map<String, Set<String>> flagged = wanted.values().stream()

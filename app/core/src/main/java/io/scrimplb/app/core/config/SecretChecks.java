@@ -95,7 +95,11 @@ public final class SecretChecks {
         }
     }
 
-    /** Returns whether the process will have a credential, be it configured, generated or previously saved. */
+    /**
+     * Returns whether the cluster will require authentication. It will if a secret, join token or invitation is
+     * configured. It also will if no seed provider is set, because the process then uses a saved credential or
+     * generates a secret.
+     */
     static boolean isClosed(Values root) {
         return Stream.of(ScrimpSchema.CLUSTER_SECRET, ScrimpSchema.JOIN_TOKEN, ScrimpSchema.INVITATION)
                         .anyMatch(root::has)

@@ -11,11 +11,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * One entry of the table in {@link SettingsSchema}.
+ * Describes one application setting, such as {@code balance}. {@link SettingsSchema} lists all of them.
  *
- * @param key the setting's key in {@code load-balancer-config}
- * @param ownKey the setting's key in an application
- * @param value extracts the setting's effective value, which is used to find the keys on which two backends differ
+ * @param key the key in {@code load-balancer-config} that sets the default for all applications
+ * @param ownKey the key with which an application sets its own value
+ * @param value extracts the effective value, so that the settings of two backends can be compared
  * @param filters present only if the setting is implemented by filters
  */
 record Setting(
@@ -40,8 +40,8 @@ record Setting(
          */
         NO_DEFAULT,
         /**
-         * The setting protects the application. The application is not served if the setting is invalid, and the
-         * setting can only be removed explicitly.
+         * The setting matters for security, so it must never be lost by accident. If its value is invalid, the
+         * application is not served. Redefining the application keeps the setting unless it is explicitly removed.
          */
         PROTECTIVE
     }

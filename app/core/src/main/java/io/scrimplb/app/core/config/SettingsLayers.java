@@ -17,7 +17,11 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
-/** Merges the layers of an application's settings. Protective settings are kept unless they are explicitly removed. */
+/**
+ * Merges an application's settings from several sources, such as its own definition and the operator's overrides. Each
+ * source is a layer, and upper layers take precedence. Security settings, such as filters, are kept unless they are
+ * explicitly removed.
+ */
 final class SettingsLayers {
     private SettingsLayers() {}
 
@@ -58,8 +62,9 @@ final class SettingsLayers {
     }
 
     /**
-     * Extracts the filter of the given kind from a filter list entry, together with the entry's conditions. Returns
-     * them as JSON text, so that filters can be compared.
+     * Returns one filter of {@code entry} and its conditions as JSON text, for detecting duplicates.
+     *
+     * @param kind the filter's key, such as {@code allow}
      */
     private static String text(Mapping entry, String kind) {
         Map<String, ConfigNode.Entry> parts = new TreeMap<>(entry.entries());
@@ -87,8 +92,8 @@ final class SettingsLayers {
     }
 
     /**
-     * Replaces the application {@code lower} with {@code upper}, which has the same name. Only the protective settings
-     * of {@code lower} are kept.
+     * Returns the settings of an application that has been redefined. The new definition {@code upper} inherits only
+     * the security settings, such as filters, from the old definition {@code lower}.
      */
     static Mapping replace(Mapping upper, Mapping lower) {
         Map<String, ConfigNode.Entry> kept = new LinkedHashMap<>(lower.entries());

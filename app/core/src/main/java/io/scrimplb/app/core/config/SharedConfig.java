@@ -81,14 +81,17 @@ public record SharedConfig(
         return Difference.by(ApplicationDefinition::name, before.staticBackends, staticBackends);
     }
 
-    /** Returns the tenants to which operators have assigned application names, keyed by name. */
+    /** Returns the application names that an operator has reserved for a tenant, each mapped to that tenant. */
     public Map<String, ApplicationOwner> owners() {
         Map<String, ApplicationOwner> owners = new HashMap<>();
         applications.forEach((name, application) -> application.owner().ifPresent(owner -> owners.put(name, owner)));
         return owners;
     }
 
-    /** Returns the unqualified names of the applications for which an operator has set {@code health}. */
+    /**
+     * Returns the names of the applications for which an operator has configured a health check. Any part of a name
+     * that identifies a tenant is removed.
+     */
     public Set<String> withHealthCheck() {
         return applications.entrySet().stream()
                 .filter(one -> one.getValue().settings().written().entries().containsKey(SettingsSchema.HEALTH.name()))
@@ -105,8 +108,8 @@ public record SharedConfig(
     }
 
     /**
-     * Returns whether an operator has drained or disabled a member. The state applies to all of the member's endpoints,
-     * and may be stored under either of its two names.
+     * Returns whether an operator has left a cluster member enabled, or has drained or disabled all its endpoints. The
+     * operator may have identified the member by either of two names, so both are looked up.
      *
      * @param host the name of the member's machine
      * @param handle the name that identifies the member's current process

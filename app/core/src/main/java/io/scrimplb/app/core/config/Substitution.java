@@ -36,7 +36,8 @@ public final class Substitution {
     /**
      * Creates a substitution.
      *
-     * @param secretPaths tests by full name whether a key holds a secret, whose value must not appear in messages
+     * @param secretPaths given the full name of a key, returns whether its value is a secret and must be kept out of
+     *     error messages
      */
     public Substitution(Map<String, String> environment, Predicate<String> secretPaths, ProblemList problems) {
         this(Optional.of(environment), secretPaths, problems);

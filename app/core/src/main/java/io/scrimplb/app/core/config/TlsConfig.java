@@ -50,7 +50,7 @@ public record TlsConfig(
         return new TlsConfig(certificates, on, stateDirectory, redirect, plainPorts, http2, http3);
     }
 
-    /** Returns a copy with the certificate ordering and state directory of {@code other}. */
+    /** Returns a copy that takes its settings for automatic certificates and its state directory from {@code other}. */
     public TlsConfig withOrderingOf(TlsConfig other) {
         return new TlsConfig(certificates, other.ordering, other.stateDirectory, redirect, plainPorts, http2, http3);
     }

@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Defines and checks the keys of {@code load-balancer-config} for TLS on client connections. In all methods, {@code
- * balancer} holds the values of that object.
+ * Defines and validates the configuration keys for TLS on client connections. Every {@code balancer} parameter holds
+ * the parsed values of {@code load-balancer-config}.
  */
 public final class TlsSchema {
     private static final int HTTP_PORT = 80;
@@ -121,8 +121,8 @@ public final class TlsSchema {
     }
 
     /**
-     * Reports port settings that conflict with TLS. A feature module calls this method when its configuration turns on
-     * automatic certificates, and therefore TLS.
+     * Checks that port 443 is not listed in {@code plain-ports} while clients are redirected to HTTPS. Call this if
+     * automatic certificates are enabled, because they turn on TLS even without certificate files.
      */
     public static void checkPortsForOrdering(Values balancer, ProblemList problems) {
         // If certificate files are configured, check() has already run this test, so avoid reporting the problem twice.
@@ -165,8 +165,9 @@ public final class TlsSchema {
     }
 
     /**
-     * Returns whether the configuration guarantees a plain HTTP port, either the HTTPS redirect port or a static
-     * backend's. Ports of announced applications do not count, because those applications may disappear.
+     * Returns whether this load balancer will always listen for plain HTTP on some port. It does if it redirects HTTP
+     * to HTTPS, or if a static backend uses a plain HTTP port. Ports requested by backends do not count, because a
+     * backend may leave at any time.
      */
     public static boolean answersPlainHttp(Values balancer) {
         return redirects(balancer)

@@ -26,8 +26,8 @@ public final class TokenFlags {
     /** Allows all domains. */
     public static final List<String> ANY_DOMAIN = List.of();
     /**
-     * The port list of a token that allows all ports. It must not be empty: empty restrictions identify a member that
-     * has the cluster secret, which is trusted more than a token holder.
+     * Allows all ports. This is an explicit range rather than an empty list, because a token with no restrictions at
+     * all would be mistaken for a member that knows the cluster secret and is fully trusted.
      */
     public static final List<PortRange> ANY_PORT = List.of(PortRange.ALL);
 

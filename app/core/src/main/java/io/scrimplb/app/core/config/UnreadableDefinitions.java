@@ -73,9 +73,10 @@ public final class UnreadableDefinitions {
     private static final Set<String> CONDITIONS = Set.of("when", "unless");
 
     /**
-     * A key or an opening bracket whose value is still being read.
+     * One level of nesting: a key or an opening bracket whose value is still being read.
      *
-     * @param meaning the application key to which values at this level belong, or empty if they are ignored
+     * @param meaning the configuration key that values at this level are taken to belong to, such as {@code domains};
+     *     empty to ignore them
      */
     private record Level(String token, int column, String meaning) {
         boolean isKey() {
@@ -117,11 +118,11 @@ public final class UnreadableDefinitions {
     }
 
     /**
-     * Reads the labels of a container.
+     * Extracts the routes from a container's invalid labels.
      *
      * @param labels the labels, without the prefix {@code scrimp.}
-     * @return a {@linkplain ApplicationDefinition#closed closed} application. If no route is recognisable, its route is
-     *     {@code /} on any host
+     * @return a {@linkplain ApplicationDefinition#closed placeholder application} for blocking those routes. If no
+     *     route is recognisable, it has the path {@code /} on any host
      */
     public static ApplicationDefinition inLabels(Map<String, String> labels, String name) {
         UnreadableDefinitions reader = new UnreadableDefinitions(name);

@@ -99,10 +99,11 @@ public final class ChallengeDns {
     }
 
     /**
-     * Follows the CNAME chain of a name and finds the zone of the final target.
+     * Works out the name and zone under which the TXT record for a challenge has to be created. If {@code name} is a
+     * CNAME, the record belongs at the end of the CNAME chain.
      *
-     * @param permitted tests whether a CNAME target is allowed. The target is chosen by the domain's owner, who may be
-     *     a tenant
+     * @param permitted tests whether the record may be created at that final name. The domain's owner controls the
+     *     CNAME, and could point it at somebody else's domain
      */
     public TxtRecord locate(String name, String value, Predicate<String> permitted) throws IOException {
         long start = time.nanos();
@@ -123,9 +124,10 @@ public final class ChallengeDns {
     }
 
     /**
-     * Returns the CNAME target of a name, or empty if there is no CNAME to follow. With an external DNS provider, a
-     * wildcard CNAME is not followed. A TXT record is about to be created for the exact name, and that record will
-     * override the wildcard.
+     * Returns the target of the CNAME record at {@code name}, or empty if there is none.
+     *
+     * <p>With an external DNS provider, a CNAME that matches only through a wildcard such as {@code *.example.com} is
+     * ignored. The wildcard stops matching as soon as the challenge's TXT record exists.
      */
     private Optional<String> aliasOf(String name) throws IOException {
         Optional<String> alias = lookups.alias(name);

@@ -87,9 +87,11 @@ public final class FeatureContext {
     }
 
     /**
-     * Adds a check that fails until some state has been received from the other load balancers. The check affects
-     * readiness, as with {@link #addReadinessCheck}. It also delays clients after the process starts or resumes from a
-     * pause: they wait up to a few seconds for the check to pass.
+     * Adds a check that tells whether a feature has received its shared state from the other load balancers.
+     *
+     * <p>While the check fails, the process reports itself as not ready, as with {@link #addReadinessCheck}. After a
+     * start or a pause of the process, clients are also held back for up to a few seconds, so that they are not served
+     * with outdated state.
      */
     public void addCatchUpCheck(Supplier<List<String>> check) {
         catchUpChecks.add(check);

@@ -77,8 +77,8 @@ record Chunk(long call, int hash, int index, int count, String text) {
         private final NavigableMap<Integer, Chunk> chunks = new TreeMap<>();
 
         /**
-         * Adds a chunk, and returns the whole text if it is now complete. The chunk is ignored if its chunk count shows
-         * that the text is longer than {@code maxChars}.
+         * Adds a chunk, and returns the whole text once all of its chunks have arrived. To limit memory use, a text is
+         * ignored if it has more chunks than {@code maxChars} characters would need.
          */
         Optional<String> add(Chunk chunk, int maxChars) {
             if (chunk.count == 1) {

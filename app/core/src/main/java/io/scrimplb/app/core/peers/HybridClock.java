@@ -21,7 +21,10 @@ public final class HybridClock {
     private final InstantSource wall;
     private final LongSupplier nanoTime;
 
-    /** For each load balancer, its wall clock minus the local monotonic clock, in milliseconds. */
+    /**
+     * How far each peer's wall clock is ahead of the local monotonic clock, in milliseconds. Adding an offset to the
+     * monotonic time gives the current time on that peer.
+     */
     private final Map<String, Long> offsets = new ConcurrentHashMap<>();
 
     /**
@@ -35,10 +38,10 @@ public final class HybridClock {
     }
 
     /**
-     * Returns the timestamp for a change, in epoch milliseconds.
+     * Returns a timestamp for a new change, in epoch milliseconds. It is the time on whichever load balancer's clock is
+     * furthest ahead, and always later than {@code knownMillis}.
      *
-     * @param knownMillis the latest timestamp of the state that the change replaces or competes with, or 0 if there is
-     *     none
+     * @param knownMillis the newest timestamp that the change has to override, or 0 if there is none
      */
     public long after(long knownMillis) {
         long monotonic = monotonicMillis();

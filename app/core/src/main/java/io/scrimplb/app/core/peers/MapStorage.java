@@ -48,7 +48,10 @@ public final class MapStorage<V> implements TableStorage<V> {
         isExpired = condition;
     }
 
-    /** Applies the size limit only to matching entries. All other entries are always accepted. */
+    /**
+     * Makes only the entries that match {@code condition} count towards the maximum number of entries. Other entries
+     * are accepted even if the table is full.
+     */
     public void limitOnly(Predicate<V> condition) {
         countsTowardsLimit = condition;
     }

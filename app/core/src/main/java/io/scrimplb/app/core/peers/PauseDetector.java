@@ -40,7 +40,10 @@ public final class PauseDetector {
         return stale;
     }
 
-    /** Records that the local state is up to date as of the given clock time. */
+    /**
+     * Records that the peers' changes up to {@code timeMillis} have been fetched. The local state stops being stale,
+     * unless that time lies before the end of the last pause.
+     */
     public synchronized void caughtUpTo(long timeMillis) {
         stale = isStale() && timeMillis < wokeAt;
     }

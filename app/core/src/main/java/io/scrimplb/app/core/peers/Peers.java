@@ -46,8 +46,8 @@ public final class Peers implements MembershipEvents {
     private volatile @Nullable PeerView view;
 
     /**
-     * Messages sent between the first view and {@link #connect}. This list's monitor guards both the list and {@code
-     * sender}.
+     * Outgoing messages that wait for {@link #connect} to supply a sender. Features can learn of their peers, and start
+     * sending to them, shortly before that. This list's monitor guards both the list and {@code sender}.
      */
     private final List<Consumer<MessageSender>> early = new ArrayList<>();
 
@@ -164,10 +164,10 @@ public final class Peers implements MembershipEvents {
     }
 
     /**
-     * Registers an activator for a feature that is loaded only when another load balancer needs it.
+     * Lets a feature start lazily, when another load balancer first sends a message on its topic.
      *
-     * @param activator called on the cluster thread for each message while the topic has no subscriber. If it
-     *     subscribes, the new subscriber receives that message
+     * @param activator starts the feature. It runs on the cluster thread whenever a message arrives and {@code topic}
+     *     has no subscriber. If it subscribes, that message is still delivered
      */
     public void onDemand(String topic, Runnable activator) {
         activators.put(topic, activator);

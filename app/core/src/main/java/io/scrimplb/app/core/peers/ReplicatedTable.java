@@ -75,12 +75,11 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     /**
-     * Starts replicating. The caller is responsible for including {@link #isCaughtUp} in a readiness check.
+     * Starts replicating a table that has to be up to date before clients are served. The caller must include {@link
+     * #isCaughtUp} in a readiness check of its own.
      *
-     * <p>Once this load balancer is serving clients, a newly joined peer must not make it unready again. {@code
-     * isCaughtUp} then stays true while that peer's entries are fetched.
-     *
-     * @param isServing tests whether this load balancer is already serving clients; called on any thread
+     * @param isServing tests whether this load balancer already serves clients. If it does, the entries of a newly
+     *     joined peer are fetched in the background, and {@code isCaughtUp} stays true. Called on any thread
      */
     public void openWithReadiness(BooleanSupplier isServing) {
         open(new TableExchange.Readiness(isServing, roster));
@@ -100,24 +99,26 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     /**
-     * Returns whether this table has fetched the entries of every peer since the process started or last resumed from a
-     * pause. Peers that have timed out are ignored, and so are peers that joined after this load balancer began serving
-     * clients.
+     * Returns whether this table has fetched the changes that it missed while the process was stopped or paused. It
+     * does not wait for peers that fail to answer in time, or that join once this load balancer is serving clients.
      */
     public boolean isCaughtUp() {
         return exchange.isCaughtUp();
     }
 
-    /** Returns a future that completes when the table has caught up with the peers in the first view of the cluster. */
+    /**
+     * Returns a future that completes when the initial fetch of the peers' entries has ended, after this load balancer
+     * has joined the cluster.
+     */
     public CompletableFuture<?> firstCatchUp() {
         return exchange.firstCatchUp();
     }
 
     /**
-     * Merges entries into the storage of all load balancers. Must be called on the worker.
+     * Stores entries locally and on all other load balancers. Must be called on the worker.
      *
-     * @return a future that completes, on any thread, when all load balancers in the cluster have reported whether the
-     *     entries are on their disk, or after the timeout. It fails if the local merge fails
+     * @return a future that tells which load balancers have the entries on disk. It completes, on any thread, when all
+     *     have answered or {@code timeout} has passed. It fails if the local merge fails
      */
     public CompletableFuture<Replication> put(List<V> entries, Duration timeout) {
         return new Write().start(entries, store(Optional.empty(), entries), timeout);
@@ -128,17 +129,26 @@ public final class ReplicatedTable<V> implements AutoCloseable {
         return new Write().start(entries, storage.saved(), timeout);
     }
 
-    /** Sends entries of the local storage once, without acknowledgement. Each entry must fit into one message. */
+    /**
+     * Sends locally stored entries to the peers, without waiting for acknowledgements or retrying. Each entry must fit
+     * into one message.
+     */
     public void push(List<V> entries) {
         exchange.push(entries);
     }
 
-    /** Compares the table with all peers, in both directions, without waiting for the interval. Must be called on the worker. */
+    /**
+     * Synchronizes the table with every peer now, instead of at the next regular interval. Both sides fetch the entries
+     * that they lack. Must be called on the worker.
+     */
     public void compareNow() {
         exchange.compareNow();
     }
 
-    /** Returns the state of the peer with this ID. Must be called on the worker. */
+    /**
+     * Returns how far this table has got with fetching the entries of a peer, given by its member ID. Must be called on
+     * the worker.
+     */
     public PeerState stateOf(String peer) {
         return exchange.stateOf(peer);
     }
@@ -174,7 +184,7 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     private final class Write {
         private final CompletableFuture<Replication> result = new CompletableFuture<>();
 
-        /** The IDs of the peers that have answered every batch. */
+        /** The IDs of the peers that have replied to all messages of this change, whether or not they could save it. */
         private final Set<String> answered = ConcurrentHashMap.newKeySet();
 
         /** Why peers could not save the change, by ID. */
@@ -207,7 +217,10 @@ public final class ReplicatedTable<V> implements AutoCloseable {
             return result;
         }
 
-        /** Sends all batches at once, so that the peer can save them together. */
+        /**
+         * Sends the entries to the peer {@code id}, in as many messages as needed. It does not wait for replies in
+         * between, so that the peer can save all entries in one disk write.
+         */
         private CompletableFuture<?> send(String id, List<V> entries, Duration timeout) {
             CompletableFuture<Boolean> answeredAll = CompletableFuture.completedFuture(true);
             int sent = 0;

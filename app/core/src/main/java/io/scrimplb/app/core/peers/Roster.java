@@ -32,10 +32,8 @@ public final class Roster implements AutoCloseable {
     static final Duration MAX_AWAY = Duration.ofDays(7);
 
     /**
-     * How long a load balancer stays in the roster after it announces its shutdown.
-     *
-     * <p>A change is reported as provisional unless a majority of the roster has stored it. A retired machine makes
-     * that majority harder to reach, so it is removed much sooner than an unreachable one, which stays for a week.
+     * How long a load balancer stays in the roster after a clean shutdown. The time is short because the machine may be
+     * gone for good, and while it is listed, it still counts when a majority is calculated.
      */
     static final Duration MAX_STOPPED = Duration.ofHours(1);
 
@@ -104,9 +102,10 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Sets the check for unreachable seeds.
+     * Tells the roster how to find out whether it may be missing load balancers.
      *
-     * @param check tests whether a seed may lead to load balancers that have not been found yet; must not block
+     * @param check returns true while a seed address is unreachable, since an unknown load balancer may be running
+     *     there; must not block
      */
     public synchronized void missesSeed(BooleanSupplier check) {
         missesSeed = check;
@@ -118,10 +117,11 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Returns whether this load balancer has received the current time from the peers that it found when it joined, or
-     * has given up after 5 seconds. Before that point it has only its own clock. If that clock is behind, a new change
-     * could get an earlier timestamp than an older change and be overridden by it. The result stays true when further
-     * peers join.
+     * Returns whether the initial exchange of clock readings with the peers has finished, or has timed out after 5
+     * seconds. The result stays true when more peers join.
+     *
+     * <p>Changes to shared state should wait for this. If the local clock is behind, a new change could otherwise get
+     * too early a timestamp and lose against an older change.
      */
     public boolean knowsClocks() {
         return exchange.isCaughtUp();
@@ -310,8 +310,10 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Returns the load balancers from {@link #unreachable}, except those being replaced by a new process. Each key is a
-     * display name. Its value is the name or address to pass to {@link #forget}.
+     * Returns the load balancers that have disappeared unexpectedly. Unlike {@link #unreachable}, this leaves out those
+     * that are just handing over to a new process.
+     *
+     * @return a map from each display name to the name or address that {@link #forget} accepts
      */
     public synchronized Map<String, String> lost() {
         Map<String, String> lost = new TreeMap<>();
@@ -327,8 +329,8 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Returns the load balancers that may still be handling requests but cannot be asked about them. They are either
-     * {@link #unreachable}, or have left the cluster and are still draining.
+     * Returns the names of the load balancers that are outside the cluster but may still be forwarding requests. Either
+     * they are {@link #unreachable}, or they have left and are finishing their last requests.
      */
     public synchronized List<String> unaccounted() {
         return Stream.concat(
@@ -373,8 +375,8 @@ public final class Roster implements AutoCloseable {
             return new Replication(Set.of("this load balancer"), missing, true);
         }
         if (entries.size() == 1 && missesSeed.getAsBoolean()) {
-            // Count an unreachable seed address as a load balancer that lacks the change. The roster lists no peers,
-            // but that may only be because this machine's disk was wiped.
+            // The roster lists no peers, but a seed address does not answer. A load balancer that we do not know may
+            // exist there, for example if our disk was wiped. Count it as lacking the change.
             missing.put("a load balancer at a seed", "cannot be reached");
         }
         return new Replication(on, missing);

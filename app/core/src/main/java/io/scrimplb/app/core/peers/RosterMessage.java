@@ -33,8 +33,8 @@ record RosterMessage(
     }
 
     /**
-     * The state of a load balancer. When two roster entries for the same load balancer have the same incarnation
-     * number, the one whose state comes later in this enum wins.
+     * The state of a load balancer in the roster. The order of the constants resolves disagreements between equally
+     * recent entries: the later constant wins, so {@code STOPPED} overrides {@code ACTIVE}.
      */
     enum State {
         /** The load balancer is running, or has disappeared without notice. */
@@ -50,7 +50,8 @@ record RosterMessage(
      *
      * @param address the cluster address, which identifies the load balancer across restarts and even after the loss of
      *     its disk
-     * @param incarnation incremented each time the load balancer becomes active again, as in SWIM (Das et al., 2002)
+     * @param incarnation a version number that grows each time the load balancer comes back, so that its new entry
+     *     overrides an old one that says it has stopped. The idea is from SWIM (Das et al., 2002)
      */
     record Entry(String address, String name, long incarnation, State state) {
         static final Comparator<Entry> PRECEDENCE = Comparator.comparingLong(Entry::incarnation)

@@ -47,9 +47,11 @@ public record TableDefinition<V>(
     }
 
     /**
-     * @param interval how often the table is offered to peers for comparison, which makes up for lost messages
-     * @param timeout how long to wait for each answer during a comparison. After a timeout, a load balancer that is
-     *     catching up no longer waits for the silent peer
+     * The timing of the comparisons that keep the copies of a table equal.
+     *
+     * @param interval how often checksums of the table are sent to the peers, so that they notice lost changes
+     * @param timeout how long to wait for each answer from a peer. After that, a starting load balancer goes on without
+     *     that peer's entries
      */
     public record Timing(Duration interval, Duration timeout) {}
 
@@ -98,8 +100,9 @@ public record TableDefinition<V>(
     }
 
     /**
-     * Copies entries into a single shard, for {@link TableStorage#read}. The shard is sorted and hashed on first use,
-     * so a large table should keep the result until it changes.
+     * Returns a copy of {@code entries} in the form that {@link TableStorage#read} needs, with the whole table as one
+     * shard. The copy has to be sorted and hashed when it is first used, so a large table should reuse it until an
+     * entry changes.
      */
     public List<TableStorage.Shard<V>> snapshot(Collection<V> entries) {
         return List.of(new ListShard<>(this, entries));
@@ -115,8 +118,8 @@ public record TableDefinition<V>(
     }
 
     /**
-     * Returns as many leading entries as fit into one message, each converted for the peer by {@code storage.export}.
-     * The first entry is always included, even if it is too long by itself.
+     * Returns the next batch to send to {@code peer}: as many entries from the start of the list as fit into one
+     * message. Each is converted with {@code storage.export}. An oversized first entry forms a batch of its own.
      */
     List<V> firstBatch(List<V> entries, TableStorage<V> storage, String peer) {
         List<V> batch = new ArrayList<>();

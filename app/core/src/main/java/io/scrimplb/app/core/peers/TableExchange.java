@@ -72,14 +72,16 @@ final class TableExchange<V> {
     private record Digests(List<Long> shards) {}
 
     /**
-     * A request for missing entries within a key range.
+     * Asks a peer for the entries in a key range that the requester lacks or has in a different version.
+     *
+     * <p>A cheaper form of the request only asks whether the range differs at all. The peer then returns an empty page.
+     * That page ends at {@code last} if the range is equal and can be skipped, and at {@code after} if it still has to
+     * be fetched.
      *
      * @param after the exclusive start of the range
      * @param last the inclusive end of the range, or empty for the end of the shard
-     * @param known the fingerprints of the requester's own entries in this range
-     * @param summed true to ask only whether the range is equal on both sides. In that case, {@code known} holds just
-     *     the sum of the fingerprints, and the response has no entries. The response's end key gives the result: {@code
-     *     last} means equal, and {@code after} means different
+     * @param known the hashes of the requester's entries in this range, or only their sum in the cheaper form
+     * @param summed true for the cheaper form
      */
     private record PageRequest(int shard, String after, String last, List<Long> known, boolean summed) {
         PageRequest {
@@ -89,7 +91,11 @@ final class TableExchange<V> {
         }
     }
 
-    /** @param last the key after which the next page starts, or empty at the end of the shard */
+    /**
+     * The entries that a peer returns for one request.
+     *
+     * @param last the key after which the next page starts, or empty at the end of the shard
+     */
     private record Page<V>(String last, List<V> entries) {}
 
     private final TableDefinition<V> definition;
@@ -106,8 +112,8 @@ final class TableExchange<V> {
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
 
     /**
-     * The number of membership changes that are queued for the worker and will add peers to {@link #awaited}. The table
-     * does not count as caught up while any are queued.
+     * Counts the notifications about new peers that the worker has not processed yet. Those peers are still missing
+     * from {@link #awaited}, so without this counter the table could appear up to date too early.
      */
     private final AtomicInteger awaitedViews = new AtomicInteger();
 
@@ -134,11 +140,11 @@ final class TableExchange<V> {
     private Worker.Scheduled pauseChecks = Worker.Scheduled.NONE;
 
     /**
-     * Lets a table take part in deciding whether the load balancer is ready.
+     * What a table needs to know if the load balancer must not serve clients until the table is up to date.
      *
-     * @param isCaughtUp tells whether all shared state is up to date. If it is, the table does not wait for newly
-     *     joined peers
-     * @param roster tells whether load balancers outside the view may be accepting changes
+     * @param isCaughtUp tells whether the load balancer already has all shared state. If so, a newly joined peer does
+     *     not make it unready again
+     * @param roster tells whether there are unreachable load balancers, which may have changed the table
      */
     record Readiness(BooleanSupplier isCaughtUp, Roster roster) {}
 
@@ -263,8 +269,9 @@ final class TableExchange<V> {
     }
 
     /**
-     * Returns whether to watch for pauses of this process. Pauses matter only if clients must wait for this table to be
-     * up to date, and another load balancer could change the table. May be called on any thread.
+     * Returns whether a pause of this process, such as a VM migration, needs to be detected. During a pause, the table
+     * can miss changes from other load balancers. That is irrelevant if there are none, or if readiness does not depend
+     * on this table. May be called on any thread.
      */
     private boolean needsPauseChecks() {
         Readiness gate = readiness;
@@ -273,10 +280,10 @@ final class TableExchange<V> {
     }
 
     /**
-     * Handles a membership change.
+     * Reacts to load balancers joining or leaving.
      *
-     * <p>This runs on the cluster's thread rather than being queued on the worker. During any queueing delay, the load
-     * balancer could report itself ready although it has not fetched the new peers' entries.
+     * <p>Runs directly on the cluster's thread, so that the table is marked as out of date at once. Otherwise, a
+     * starting load balancer could report itself ready before it has fetched the new peers' entries.
      */
     private void viewChanged(PeerView view) {
         boolean first = !viewed;
@@ -378,7 +385,10 @@ final class TableExchange<V> {
         return new Digests(shards.stream().map(Shard::digest).toList());
     }
 
-    /** Passes the current shards to a task of the worker, which logs any failure. */
+    /**
+     * Reads the table from its storage, and then runs {@code task} with the result on the worker. The worker logs any
+     * failure.
+     */
     private void withShards(Consumer<List<Shard<V>>> task) {
         CompletableFuture<List<Shard<V>>> shards = storage.read();
         if (shards.isDone()) {
@@ -483,7 +493,10 @@ final class TableExchange<V> {
         return definition.key().apply(entries.get(entries.size() - 1));
     }
 
-    /** One attempt to fetch everything that a peer has. It supersedes an attempt that is still running. */
+    /**
+     * One attempt to compare the local table with a peer's copy and fetch the entries that differ. Starting it abandons
+     * any earlier attempt with the same peer.
+     */
     private final class Comparison {
         private final Member peer;
         private final long startMillis = worker.millis();
@@ -500,8 +513,8 @@ final class TableExchange<V> {
         }
 
         private void askForDigests(boolean mutual) {
-            // Do not resend the request if the table is optional and this peer has never answered. The peer may not use
-            // the table at all.
+            // A peer that has never answered may not use this table at all, so ask it only once per comparison. Keep
+            // resending only if our readiness depends on the table.
             boolean once = readiness == null && silent.contains(peer.id());
             ask(
                     once ? digestQuestion.withResendInterval(Duration.ZERO) : digestQuestion,
@@ -578,8 +591,9 @@ final class TableExchange<V> {
         }
 
         /**
-         * Restarts the comparison once the peer has proved its credential, which can take a moment after it joins.
-         * Gives up after the table's timeout.
+         * Waits for the peer to become trusted, and then starts fetching its entries again. A peer that has just joined
+         * needs a moment to prove its credential, and its entries are rejected until then. Gives up after the table's
+         * timeout.
          */
         private void retryUntilTrusted() {
             Duration timeout = definition.timing().timeout();

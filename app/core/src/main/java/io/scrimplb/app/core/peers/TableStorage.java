@@ -11,7 +11,10 @@ import java.util.stream.Stream;
  * structure. All methods are called on the table's worker; the futures may complete on any thread.
  */
 public interface TableStorage<V> {
-    /** A part of the table that is compared as a unit. It is used only on the table's worker. */
+    /**
+     * A part of the table with its own checksum. Load balancers compare these checksums, and fetch only from the shards
+     * that differ. Used only on the table's worker.
+     */
     interface Shard<V> {
         /** Returns a checksum of the entries, which is 0 if there are none. */
         long digest();
@@ -36,8 +39,8 @@ public interface TableStorage<V> {
     CompletableFuture<?> merge(Optional<Member> sender, List<V> entries);
 
     /**
-     * Returns a future for saving the merged entries. Its result is empty once all entries are on disk, or holds an
-     * error message if saving fails.
+     * Returns a future that tells whether the entries merged so far have reached the disk. It completes with an empty
+     * result on success, and with an error message on failure.
      */
     default CompletableFuture<Optional<String>> saved() {
         return CompletableFuture.completedFuture(Optional.empty());

@@ -123,7 +123,10 @@ public enum CoreProblem implements ProblemCode {
                     "It expires at {time}.",
                     "Replace it with a new token from 'scrimp token create', and then run 'scrimp revoke {name}'.")
             .withCondition(Problem.EXPIRY)),
-    /** For the backend that the package runs beside a load balancer, whose name is generated. */
+    /**
+     * The backend that the Linux package runs on a load balancer's machine is disconnected. It has a code of its own
+     * because its member name is generated, so the hint tells the operator how to look it up.
+     */
     PACKAGED_BACKEND_GONE(warning(
                     "backend",
                     "The backend on {name} is gone",

@@ -55,8 +55,8 @@ public final class LogLimiter {
 
     /** Closes the current window if it has expired, and logs the number of suppressed messages. */
     public synchronized void tick(Instant now) {
-        // Do nothing while the rate-limit window is still running. Treat it as over if the clock was set back to before
-        // its start, or messages would be suppressed until the clock caught up.
+        // Nothing to do until the current window ends. A clock that was set back to before the window's start also ends
+        // it. Otherwise, messages would be suppressed until the clock caught up.
         if (start == null || (now.isBefore(start.plus(window)) && !now.isBefore(start))) {
             return;
         }

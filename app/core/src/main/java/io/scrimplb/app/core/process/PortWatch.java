@@ -33,7 +33,10 @@ public final class PortWatch<T> {
     /** Interval between checks of a program that is listening. */
     static final Duration PERIOD = Duration.ofSeconds(5);
 
-    /** How long a successful socket table lookup is reused while the machine's socket counts stay the same. */
+    /**
+     * How long a program that was found listening may go without another lookup in the kernel's socket table. Lookups
+     * are expensive, so they are skipped while the number of sockets on the machine stays the same.
+     */
     private static final Duration UNCHANGED = Duration.ofSeconds(20);
 
     /** Interval between checks of a program that is not listening. */
@@ -77,8 +80,8 @@ public final class PortWatch<T> {
         boolean done;
 
         /**
-         * The value of {@link SocketTable#counts} at the time this target was last found in the socket table. That time
-         * is stored in {@code listedNanos}.
+         * The machine's socket counts ({@link SocketTable#counts}) when this program was last seen listening. While
+         * they stay the same, its socket is probably still open.
          */
         String counts = "";
 
@@ -129,7 +132,8 @@ public final class PortWatch<T> {
     }
 
     /**
-     * Returns whether {@link #look} has anything to check or report now. Assumes that the set of programs is unchanged.
+     * Returns whether it is worth calling {@link #look} now, because a check is due or a program is not listening.
+     * Programs that have not been passed to {@code look} yet are not considered.
      */
     public synchronized boolean isBusy(long nowNanos) {
         for (Target target : targets.values()) {

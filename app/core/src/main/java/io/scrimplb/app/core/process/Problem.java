@@ -43,7 +43,10 @@ public record Problem(
     /** The condition of an application whose clients get errors although its endpoints appear healthy. */
     public static final String FAILING = "failing";
 
-    /** The condition of an application with a version that was rolled back or is serving as a fallback. */
+    /**
+     * The condition of an application that is not running its intended version, because a new version was rolled back
+     * or a fallback version has taken over.
+     */
     public static final String VERSION = "version";
 
     /** The condition of a machine that does not answer or is gone. */
@@ -75,8 +78,8 @@ public record Problem(
     public static final String MACHINE = "machine";
 
     /**
-     * The template parameter for the name of the affected application. It is used in problems about a container or a
-     * definition.
+     * The placeholder for an application's name in a problem text. It is needed when the problem is about something
+     * else, such as the application's container.
      */
     public static final String APPLICATION = "application";
 
@@ -128,10 +131,11 @@ public record Problem(
     }
 
     /**
-     * Returns a copy of this problem that triggers its own alert. Normally, problems with the same subject and
-     * condition share one alert.
+     * Returns a copy of this problem that gets an alert of its own, instead of being merged with similar problems of
+     * the same object.
      *
-     * <p>Use this only if the message text is constant, because each new text would count as a new problem.
+     * <p>The copy is identified by its message. That message must therefore not contain changing values such as a
+     * count, or each change would raise a new alert.
      */
     public Problem withOwnAlert() {
         return withKey(Integer.toHexString(message().hashCode()));
@@ -146,8 +150,8 @@ public record Problem(
     }
 
     /**
-     * Returns a copy that uses the given machine name in its texts and in the texts of its causes. A problem that
-     * already has a machine name keeps that name.
+     * Returns a copy whose texts name {@code machine} instead of saying "this machine". The same is done for the
+     * causes. A machine name that is already set is kept.
      */
     public Problem withMachine(String machine) {
         List<Problem> located = new ArrayList<>();
@@ -157,7 +161,10 @@ public record Problem(
         return withArgument(MACHINE, arguments.getOrDefault(MACHINE, machine)).withCauses(located);
     }
 
-    /** Returns a copy in which each argument, including those of the causes, has been replaced by the function. */
+    /**
+     * Returns a copy with {@code replacement} applied to every value that is inserted into the texts of this problem
+     * and its causes.
+     */
     public Problem withArguments(UnaryOperator<String> replacement) {
         Map<String, String> values = new HashMap<>(arguments);
         values.replaceAll((parameter, value) -> replacement.apply(value));
@@ -194,7 +201,10 @@ public record Problem(
         return subject.toString();
     }
 
-    /** Returns the condition of the subject, such as {@link #DOWN}, or an empty string. */
+    /**
+     * Returns what state the affected object is in, such as {@link #DOWN} for an application that cannot serve
+     * requests. Empty if this kind of problem does not define one.
+     */
     public String state() {
         return code.definition().condition();
     }

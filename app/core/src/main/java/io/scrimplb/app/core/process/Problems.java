@@ -41,8 +41,8 @@ public final class Problems implements Supplier<List<Problem>> {
     }
 
     /**
-     * Records a one-off problem, for which nothing will signal that it is over. Reporting the same problem again
-     * updates its timestamp. A source should use either this method or {@link #set}.
+     * Records a problem that is a single event rather than a lasting state, such as an invalid message. Reporting it
+     * again updates its timestamp. Do not mix this method with {@link #set} on the same instance.
      */
     public synchronized void report(Problem problem) {
         String key = problem.identity();

@@ -10,9 +10,10 @@ public record Subject(String kind, String name) {
     public static final String APPLICATION = "application";
 
     /**
-     * The subject kind for a problem with a file in {@code application-config-dir}. If an application is still being
-     * served from the file's last valid content, the subject is named after that application. Otherwise the name is
-     * empty.
+     * The kind of subject for problems with a file in {@code application-config-dir}.
+     *
+     * <p>When such a file becomes invalid, its application can keep running with the last valid settings. The subject's
+     * name is that application's name, or empty if there is no such application.
      */
     public static final String APPLICATION_FILE = "application-config-dir";
 

@@ -27,9 +27,11 @@ final class CgiVariables {
     private static final Pattern SAFE_NAME = Pattern.compile("[a-z0-9-]+");
 
     /**
-     * Headers that are not passed to scripts. A {@code Proxy} header would become the variable HTTP_PROXY, which
-     * libraries use as their outbound proxy (CVE-2016-5385). The other headers describe the HTTP connection and its
-     * framing, which do not apply to FastCGI.
+     * Request headers that are not passed to scripts.
+     *
+     * <p>{@code Proxy} is dropped for security. It would become the variable HTTP_PROXY, which would let a client
+     * redirect the script's outgoing requests (CVE-2016-5385). The other headers describe the HTTP connection and its
+     * framing, and mean nothing in FastCGI.
      */
     private static final Set<String> DROPPED =
             Set.of("proxy", "connection", "transfer-encoding", "content-length", "expect", "te", "trailer");

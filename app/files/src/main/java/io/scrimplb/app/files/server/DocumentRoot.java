@@ -28,14 +28,20 @@ import java.util.regex.Pattern;
  */
 final class DocumentRoot {
 
-    /** Matches the hidden directory that the symlinks of a mounted Kubernetes ConfigMap point into. */
+    /**
+     * Matches the timestamped directory, such as {@code /..2024_01_31_12_00_00.123}, in which Kubernetes stores the
+     * files of a mounted ConfigMap. The visible files are symlinks into this directory, so it must not count as hidden
+     * even though its name starts with a dot.
+     */
     private static final Pattern CONFIG_MAP = Pattern.compile("^/\\.\\.[0-9]{4}_[0-9_.]+(?=/)");
 
     private final Path root;
 
     /**
-     * The starting point for opening files: the document root or one of its ancestors. Symlinks below this directory
-     * are not followed when a file is opened. Symlinks above it are trusted, because only the operator can create them.
+     * The trusted directory from which files are opened. It is the document root or one of its ancestors.
+     *
+     * <p>The path to this directory may contain symlinks, because only the operator can create them. Below this
+     * directory, opening a file never follows a symlink.
      */
     private final Path base;
 
@@ -65,7 +71,11 @@ final class DocumentRoot {
         }
     }
 
-    /** @throws IOException if the directory is missing, or is not allowed */
+    /**
+     * Resolves the application's directory to its real path.
+     *
+     * @throws IOException if the directory is missing or is outside the allowed directories
+     */
     DocumentRoot(LocalTarget.Directory directory) throws IOException {
         this.root = directory.dir().toRealPath();
         this.base = directory.allowed().base(root);
@@ -77,10 +87,10 @@ final class DocumentRoot {
     }
 
     /**
-     * Looks up a file or directory. A symbolic link that points outside the root, or to a hidden name, is treated as
-     * missing.
+     * Looks up a file or directory. A symlink is treated as missing if it leads outside the root, or if it would expose
+     * a hidden file such as {@code .env}.
      *
-     * @param path as in {@link RequestPath#decoded}
+     * @param path the decoded request path; see {@link RequestPath#decoded}
      */
     Optional<Entry> find(String path) throws IOException {
         try {
@@ -158,7 +168,10 @@ final class DocumentRoot {
         return false;
     }
 
-    /** Returns an absolute path with one character per byte. Java exposes the raw bytes only through a URI. */
+    /**
+     * Converts the absolute path {@code file} to a string with one character per byte. A non-ASCII path is converted
+     * through a URI, which is the only way to get the raw bytes of a file name in Java.
+     */
     private static String bytesOf(Path file) {
         String text = file.toString();
         return isAscii(text)

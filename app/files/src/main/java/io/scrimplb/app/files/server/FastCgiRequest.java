@@ -40,12 +40,20 @@ final class FastCgiRequest {
     private final Optional<TemporaryFiles.Spool> spool;
     private final long beginningBytes;
 
-    /** The BEGIN_REQUEST and PARAMS records; empty if they are stored in the temporary file. */
+    /**
+     * The encoded start of the request: the BEGIN_REQUEST and PARAMS records. This buffer is empty if the request has a
+     * body, because those records are then written to the temporary file.
+     */
     private final ByteBuf beginning;
 
     private long bodyBytes;
 
-    /** @param spool the temporary file, present if the request has a body; this object closes it */
+    /**
+     * Encodes the start of a request with the given CGI variables.
+     *
+     * @param spool a temporary file for buffering the request, or empty if there is no body. This object closes the
+     *     file
+     */
     FastCgiRequest(Map<String, String> variables, Optional<TemporaryFiles.Spool> spool) throws IOException {
         this.spool = spool;
         StringBuilder records = new StringBuilder(record(BEGIN_REQUEST, RESPONDER));

@@ -40,8 +40,8 @@ public final class FileCache {
     static final long SETTLE_MILLIS = 2_100;
 
     /**
-     * Estimated heap usage of a cached response's headers. The same amount is counted for each file or directory whose
-     * metadata is stored to detect changes.
+     * A rough estimate of the heap used for bookkeeping in the cache. It is charged once for a response's headers, and
+     * once for each file or directory that the cache checks for changes.
      */
     private static final int OVERHEAD_BYTES = 1_000;
 
@@ -157,10 +157,11 @@ public final class FileCache {
         }
 
         /**
-         * Caches an unsent response if it is small and its files have not changed recently.
+         * Stores {@code response} in the cache, unless it is large or its files changed very recently. Call this before
+         * sending the response.
          *
-         * @param sources the files that determined the response. They must be in one directory, with no symlink between
-         *     {@code root} and them
+         * @param sources the requested file and its compressed copies. They must be in the same directory, and their
+         *     paths below {@code root} must not contain symlinks
          */
         void keep(Response response, Path root, List<Entry> sources) {
             byte[] body;

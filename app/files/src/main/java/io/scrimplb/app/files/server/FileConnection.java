@@ -45,8 +45,8 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
     private static final int MAX_HEADER_BYTES = 272 * 1024;
 
     /**
-     * If a request has a request line or header line longer than this, the HTTP decoder is replaced afterwards. This
-     * frees memory, because Netty's decoder never shrinks its line buffer.
+     * A request line or header line above this size counts as long. Netty's HTTP decoder grows its buffer to fit such a
+     * line and never shrinks it, so the decoder is replaced after the request to free the memory.
      */
     private static final int LONG_LINE_BYTES = 2 * 1024;
 
@@ -119,8 +119,9 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void begin(HttpRequest request) {
-        // Close the connection if requests are being pipelined. One outstanding response does not prove that: it may
-        // have been fully sent, with only its write callback still to run.
+        // Pipelining is not supported, so close the connection if an earlier request is still being answered. Tolerate
+        // a count of one, because the next request can arrive before the previous response's write callback has
+        // decremented it.
         if (script != null || unanswered > 1) {
             abort();
             return;
@@ -149,8 +150,8 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     /**
-     * Discards all further input on this connection. This is for a final request whose body is not needed. The HTTP
-     * decoder is removed at once to free its buffer.
+     * Ignores everything else that arrives on this connection. This is used when a request was answered without reading
+     * its body, so the connection will not be reused. Removing the HTTP decoder frees its buffer at once.
      */
     private void discardInput() {
         hasLongLine = false;
@@ -160,7 +161,10 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
         });
     }
 
-    /** Returns whether there is enough memory to keep this request until its body has arrived. */
+    /**
+     * Returns whether the current request may be buffered for a PHP script. An upload with a very long header line ties
+     * up memory until it completes, so it is refused if too many such uploads are in progress.
+     */
     boolean mayCollect() {
         return !(hasLongLine && bodyPending) || server.countLongUploads(0) < MAX_LONG_UPLOADS;
     }

@@ -34,8 +34,8 @@ final class FileResponses {
             List.of(new Encoding("br", ".br"), new Encoding("zstd", ".zst"), new Encoding("gzip", ".gz"));
 
     /**
-     * A compressed copy is ignored if it is this much older than the original. Some tolerance is needed, because a
-     * deployment may copy files in any order.
+     * A precompressed copy such as {@code app.js.gz} is ignored as outdated if it is at least this much older than
+     * {@code app.js}. A slightly older copy is accepted, because a deployment may write the two files in either order.
      */
     private static final Duration STALE = Duration.ofMinutes(1);
 
@@ -52,7 +52,12 @@ final class FileResponses {
     private final Semaphore multiparts;
     private final List<Entry> sources = new ArrayList<>();
 
-    /** @param multiparts limits concurrent multi-range responses. If no permit is available, the whole file is sent */
+    /**
+     * Prepares to answer a request with the given headers.
+     *
+     * @param multiparts limits how many multi-range responses are sent at once. If it has no permit left, the client
+     *     gets the whole file instead
+     */
     FileResponses(DocumentRoot root, Resolver resolver, HttpHeaders request, Semaphore multiparts) {
         this.multiparts = multiparts;
         this.root = root;
@@ -118,8 +123,8 @@ final class FileResponses {
         String header = request.get(HttpHeaderNames.RANGE);
         List<ByteRange> ranges =
                 header != null && mayBePart ? ByteRange.parse(header, size).orElse(null) : null;
-        // Send the whole file if the ranges cannot be served. That includes multiple ranges of a compressed file: the
-        // client would try to decompress the whole multipart body, not just its parts.
+        // Send the whole file if no ranges apply, or if a multipart response is not possible. A compressed file cannot
+        // be sent as multipart, because the client would try to decompress the part boundaries too.
         if (ranges == null
                 || (ranges.size() > 1
                         && (head.headers().contains(HttpHeaderNames.CONTENT_ENCODING) || !multiparts.tryAcquire()))) {
@@ -143,8 +148,9 @@ final class FileResponses {
     }
 
     /**
-     * Reads a small file into a buffer. If the file has just shrunk, returns a file region instead, whose failed
-     * transfer aborts the response.
+     * Reads a small file into a buffer. If the file has shrunk below {@code size}, this method returns a file region of
+     * the old size instead. Sending that region fails and aborts the response, so the client can tell that it is
+     * incomplete.
      */
     private static Object read(FileChannel file, int size) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(size);

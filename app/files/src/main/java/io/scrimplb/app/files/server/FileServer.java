@@ -52,7 +52,11 @@ public final class FileServer implements LocalServer {
     /** Number of uploads in progress that have a long header line. */
     private int longUploads;
 
-    /** @param held whether the application is stopped on purpose at the moment */
+    /**
+     * Creates the file server for an application.
+     *
+     * @param held tells whether the application is currently stopped on purpose, for example during a deploy
+     */
     public FileServer(
             String application,
             LocalTarget.Directory settings,
@@ -143,11 +147,12 @@ public final class FileServer implements LocalServer {
     }
 
     /**
-     * Handles the {@link LocalContent#FILE_HEADER} request header. A path may be served by an index or fallback file,
-     * such as {@code /index.html} for {@code /}. A load balancer uses the header in two ways:
+     * Lets a load balancer find out or verify which file a request leads to. This matters when an index or fallback
+     * file is served, such as {@code /index.html} for {@code /}. The load balancer uses the {@link
+     * LocalContent#FILE_HEADER} request header in two ways:
      *
      * <ul>
-     * <li>To ask which file that is. The response names the file.
+     * <li>To ask which file would be served. The response names the file.
      * <li>To state which file it expects. The response is 503 if a different file would be served.
      * </ul>
      *

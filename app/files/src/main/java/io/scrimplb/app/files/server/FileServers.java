@@ -10,9 +10,8 @@ import java.util.function.BooleanSupplier;
 /**
  * Creates the file servers of a process, which share one cache and one directory for temporary files.
  *
- * <p>Do not replace this class with a lambda in {@code FilesModule}. The lambda would load {@link LocalServer} in every
- * backend, even one that serves no files. That in turn would make the backend preload proxy classes that it does not
- * need.
+ * <p>This is a separate class so that backends that serve no files never load {@link LocalServer}. A lambda in {@code
+ * FilesModule} would load that type in every backend, and cause unneeded proxy classes to be preloaded.
  */
 public final class FileServers implements DirectoryServers {
     private final TemporaryFiles temporary;

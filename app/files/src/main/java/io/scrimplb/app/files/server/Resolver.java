@@ -38,7 +38,11 @@ final class Resolver {
 
     record Listing(Entry directory) implements Answer {}
 
-    /** @param pathInfo the part of the path after the script; may be empty */
+    /**
+     * A PHP script to run.
+     *
+     * @param pathInfo the rest of the request path, such as {@code /a} in {@code /index.php/a}; may be empty
+     */
     record Script(Entry file, String pathInfo) implements Answer {}
 
     private static final Answer NOT_FOUND = new Refusal(HttpResponseStatus.NOT_FOUND);
@@ -51,7 +55,11 @@ final class Resolver {
         this.root = root;
     }
 
-    /** @param path as in {@link RequestPath#decoded} */
+    /**
+     * Decides what to serve for a request.
+     *
+     * @param path the decoded request path; see {@link RequestPath#decoded}
+     */
     Answer resolve(String path) throws IOException {
         Optional<Answer> script = settings.php().isPresent() ? script(path) : Optional.empty();
         if (script.isPresent()) {
@@ -68,8 +76,9 @@ final class Resolver {
     }
 
     /**
-     * Returns the percent-encoded path of the index file or fallback that is served instead of {@code path}, or {@link
-     * LocalContent#NO_SUBSTITUTE} if there is none.
+     * Returns the percent-encoded path of the index or fallback file that {@code answer} serves, such as {@code
+     * /index.html} for a request for {@code /}. Returns {@link LocalContent#NO_SUBSTITUTE} if no other file takes the
+     * place of {@code path}.
      */
     static String substitute(String path, Answer answer) {
         String served = path;
@@ -82,8 +91,11 @@ final class Resolver {
     }
 
     /**
-     * Finds the PHP script in a path. The search stops at the first segment that ends in .php and is not a directory.
-     * If no such file exists, the answer is "not found", so {@code /picture.jpg/x.php} executes nothing.
+     * Finds the PHP script that {@code path} names, such as {@code /index.php} in {@code /index.php/blog}. The script
+     * is the first segment that ends in .php and is not a directory.
+     *
+     * <p>If that file does not exist, the answer is 404. This keeps {@code /picture.jpg/x.php} from running an uploaded
+     * picture as PHP.
      */
     private Optional<Answer> script(String path) throws IOException {
         String segments = path + "/";

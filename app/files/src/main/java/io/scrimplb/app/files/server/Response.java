@@ -53,7 +53,10 @@ record Response(HttpResponse head, List<Object> body, Closeable file) {
         return Unpooled.wrappedBuffer(bytes.getBytes(ISO_8859_1));
     }
 
-    /** Returns a file region that, unlike Netty's default, leaves the file open for further regions. */
+    /**
+     * Returns a region of {@code file} for sending. Netty normally closes the file when a region is released. This
+     * region leaves it open, so that several parts of one file can be sent.
+     */
     static FileRegion region(FileChannel file, long position, long count) {
         return new DefaultFileRegion(file, position, count) {
             @Override

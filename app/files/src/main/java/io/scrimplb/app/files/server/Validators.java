@@ -18,8 +18,9 @@ import java.util.stream.Stream;
 record Validators(String etag, long modified) {
 
     /**
-     * Derives the validators from a file's time and size, so that identical copies get the same ETag on all machines.
-     * The tag never ends in {@code -gzip}, which marks responses compressed by a load balancer.
+     * Builds the ETag from a file's modification time and size, so that identical copies get the same ETag on all
+     * machines. The encoding is appended with a dot, as in {@code .gzip}, because load balancers use the suffix {@code
+     * -gzip} for responses that they compress themselves.
      */
     static Validators of(Instant modified, long size, Optional<String> encoding) {
         String time = Long.toHexString(modified.getEpochSecond())

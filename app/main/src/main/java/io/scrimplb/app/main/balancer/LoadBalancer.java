@@ -66,8 +66,10 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * @param handedOver the state received from the old process. The load balancer takes ownership of the file
-     *     descriptors in this state, and closes them even if startup fails
+     * Starts a load balancer that may be taking over from an old process.
+     *
+     * @param handedOver the sockets and other state of the old process. This method takes ownership of the file
+     *     descriptors, and closes them even if startup fails
      * @param warmUp runs after the ports are opened and before the load balancer becomes ready
      */
     public static LoadBalancer start(
@@ -114,8 +116,8 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Returns the applications that are being deployed, or are asleep with requests waiting; see {@link
-     * MemberConditions#held}.
+     * Returns the applications whose requests are being held back, because the application is being deployed or has to
+     * be woken up first. See {@link MemberConditions#held}.
      */
     public Set<String> held() {
         return core.conditions().held();
@@ -126,8 +128,10 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Records that this process has replaced an older one, which may still have requests in flight. No endpoint counts
-     * as fully drained until {@code runs} reports that the old process has exited.
+     * Records that this process has taken over from an older one. The old process may still have requests in flight
+     * that this one cannot see, so no endpoint is reported as drained while it is finishing them.
+     *
+     * @param runs returns whether the old process is still running
      */
     public void replaced(BooleanSupplier runs) {
         core.roster().replaced(runs, core.drainTime());
@@ -173,8 +177,8 @@ public final class LoadBalancer implements RunningRole {
         if (features.isReleased()) {
             core.extensions().forEach(BalancerExtension::replaced);
         }
-        // Stop holding requests that wait for a deployment or wake-up. This load balancer has left the cluster and will
-        // never learn that the application is back, so they would only delay the shutdown.
+        // Some requests may be waiting for their application to be deployed or woken up. Stop that wait: we have left
+        // the cluster, so we would never hear that the application is back.
         proxy.members().abandonHolds();
         Duration limit = core.drainTime();
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
@@ -192,10 +196,11 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Stops accepting connections if any application is asleep (stopped for being idle), so that the replacement
-     * process gets them. Call this before {@link #release}, after which this process can no longer wake applications.
+     * Stops accepting connections during a handover if any application has been stopped for being idle. After {@link
+     * #release}, this process cannot start such an application again, so new clients must wait for the new process,
+     * which can. Call this just before releasing.
      *
-     * <p>New connections wait no longer than they would during a normal startup. Existing connections are still served.
+     * <p>Clients wait no longer than they would during a normal startup. Existing connections are still served.
      */
     public void leaveSleepersToNext() {
         if (proxy.members().hasSleepingApplication()) {

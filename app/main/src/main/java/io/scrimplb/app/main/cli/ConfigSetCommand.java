@@ -55,7 +55,8 @@ record ConfigSetCommand(CommandContext context) {
                 .withDocker()
                 .withNoDocker()
                 .withTunnel();
-        // Used when upgrading from a package version that stored applications as --app flags of its services.
+        // This hidden option is for package upgrades. Older packages stored applications as --app flags of the systemd
+        // service, and those must be converted to application files.
         OptionSpec formerApplications = OptionSpec.builder("--former-app")
                 .hidden(true)
                 .type(List.class)

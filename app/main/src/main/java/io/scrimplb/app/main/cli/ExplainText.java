@@ -53,8 +53,8 @@ final class ExplainText {
 
     private void printFilters(Request request, Owner owner) {
         for (Filter filter : request.filters()) {
-            // Show all of the application's filters, but a listener's filters only if they stop this request. Listener
-            // filters are irrelevant to most requests.
+            // A listener's filters are rarely of interest, so show them only if they stop this request. Always show the
+            // application's filters.
             if (filter.of() == owner && (!filter.passes() || owner == Owner.APPLICATION)) {
                 line("filter", filter.name() + " " + filter.effect());
             }
@@ -122,7 +122,10 @@ final class ExplainText {
         }
     }
 
-    /** Returns the name of the measure by which the policy compares endpoints, or an empty string. */
+    /**
+     * Returns the column heading for the score by which the balancing policy ranks endpoints, or an empty string if the
+     * policy has no score.
+     */
     private static String ratingHeading(List<Endpoint> endpoints) {
         return endpoints.stream()
                 .flatMap(endpoint -> endpoint.rating().keySet().stream())

@@ -35,12 +35,16 @@ record HealthcheckCommand(CommandContext context) {
         return answers.stream().allMatch(Answer::ready) ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    /** @param line the message to print */
+    /**
+     * The result of asking one process whether it is ready.
+     *
+     * @param line the message to print
+     */
     private record Answer(boolean ready, String line) {}
 
     /**
-     * For a 503 response, returns a colon followed by the first line of the body. For any other status, returns an
-     * empty string.
+     * Returns the reason that a process gave in its 503 response, formatted for appending to a message. Returns an
+     * empty string for any other status.
      */
     private static String reason(AdminClient.Reply reply) {
         return reply.status() == HttpURLConnection.HTTP_UNAVAILABLE

@@ -34,7 +34,7 @@ record InviteCommand(CommandContext context) {
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> name = CommandSpecs.argument(
                 spec, "NAME", false, "Name of the machine in the cluster. Default: its host name");
-        // The key is the name of the field in the request.
+        // Maps each field of the admin API request to the option that supplies its value.
         Map<String, OptionSpec> options = new LinkedHashMap<>();
         options.put(
                 "role",

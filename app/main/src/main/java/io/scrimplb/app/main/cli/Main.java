@@ -28,8 +28,8 @@ public final class Main {
     private static final String FLIGHT_RECORDER_EVENTS = "io.netty.jfr.enabled";
 
     /**
-     * Excludes picocli's converters for types that no option uses, so that it does not load their classes, including
-     * JDBC.
+     * The system property that disables some of picocli's built-in type converters. Disabling the ones we do not use
+     * avoids loading their classes, such as JDBC, at startup.
      */
     private static final String UNUSED_CONVERTERS = "picocli.converters.excludes";
 

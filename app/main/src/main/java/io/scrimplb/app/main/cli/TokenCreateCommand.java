@@ -90,7 +90,12 @@ final class TokenCreateCommand {
                 TokenFlags::ttl);
     }
 
-    /** Adds the options that restrict a backend, and returns them keyed by name without the leading dashes. */
+    /**
+     * Adds the options {@code --domains}, {@code --ports} and {@code --addresses} to a command. They limit what a
+     * backend may announce.
+     *
+     * @return the options, keyed by name without the dashes
+     */
     static Map<String, OptionSpec> limits(CommandSpec spec) {
         Map<String, OptionSpec> limits = new LinkedHashMap<>();
         limits.put(
@@ -187,8 +192,10 @@ final class TokenCreateCommand {
     }
 
     /**
-     * Adds the token to a local load balancer's token list, and returns whether that succeeded. The token works even if
-     * this fails; it is then added to the list when it is first used.
+     * Tells the local load balancer about a new token, so that the token can be listed and revoked right away. An
+     * unregistered token still works, but is listed only after its first use.
+     *
+     * @return whether the token was registered
      */
     private boolean register(LoadedConfig config, String token) {
         try {
@@ -205,7 +212,10 @@ final class TokenCreateCommand {
         }
     }
 
-    /** Rejects options that have no effect for the role, because the user may expect them to restrict the token. */
+    /**
+     * Checks that the options suit the token's role. An API token needs a name. A restriction such as {@code --domains}
+     * is rejected if the role would ignore it, because the user would wrongly believe that the token is restricted.
+     */
     private void checkFlags(Optional<Access> access) {
         if (access.isPresent() && name.getValue() == null) {
             throw usage("--name is missing; specify who uses the token, such as --name alice");

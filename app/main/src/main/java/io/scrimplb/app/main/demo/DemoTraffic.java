@@ -20,8 +20,8 @@ final class DemoTraffic implements AutoCloseable {
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
     /**
-     * Number of background requests per round. It is even so that each round leaves the round-robin position unchanged,
-     * and the user's own requests still alternate between the two backends.
+     * Number of requests sent in each burst. The demo balances round-robin over two backends, so the number must be
+     * even. Otherwise a burst between two of the user's own requests would send both to the same backend.
      */
     private static final int REQUESTS_PER_ROUND = 4;
 

@@ -44,29 +44,31 @@ import org.slf4j.LoggerFactory;
  */
 public final class LoadBalancerProcess implements ReplaceableProcess {
     /**
-     * How long a new load balancer may take to become ready when it replaces a running one. This is longer than the
-     * time for which a starting load balancer waits for its backends and certificates.
+     * How long a handover waits for the new load balancer to become ready. It must exceed the time that a load balancer
+     * spends at startup waiting for backends and certificates.
      */
     private static final Duration GETTING_READY = Duration.ofSeconds(15);
 
     /**
-     * How long a handover waits for the new process to become ready if the old process was not ready either.
+     * How long a new load balancer is given to find its backends during a handover.
      *
-     * <p>This is just enough to find the backends. A longer wait is unlikely to help, because the same cause, such as
-     * an occupied port, probably affects both processes.
+     * <p>If the old process was not ready, this is also the time limit for becoming ready. Waiting longer rarely helps
+     * then, because the cause, such as an occupied port, probably affects the new process too.
      */
     private static final Duration FINDING_BACKENDS = Duration.ofSeconds(3);
 
     /** How long to wait for the first health checks, whose default timeout is 2 s. */
     private static final Duration FIRST_CHECKS = Duration.ofMillis(2_500);
 
-    /** How long to wait for tunnels. A backend reconnects within a second or two. */
+    /**
+     * How long a handover waits for backends to open their tunnels to the new load balancer. They normally do so within
+     * two seconds.
+     */
     private static final Duration FIRST_TUNNELS = Duration.ofSeconds(5);
 
     /**
-     * The old process may be holding requests while an application is deployed or woken up. A handover waits at most
-     * this long for that to finish. The limit is longer than a request can be held, but shorter than systemd's reload
-     * timeout.
+     * How long a handover is postponed while the old process has requests waiting for an application to be deployed or
+     * woken up. This is longer than such requests can wait, but shorter than systemd's reload timeout.
      */
     private static final Duration HOLDS = Duration.ofSeconds(90);
 
@@ -85,8 +87,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     private final SignalLoop signals;
     private volatile LoadBalancer running;
     /**
-     * After a failed handover, {@link #resume} starts a new load balancer instance in this process. This future
-     * completes when the previous instance has finished draining.
+     * Completes when the previous load balancer instance in this process has finished its requests. There is a previous
+     * instance only after a failed handover, from which {@link #resume} recovers by starting a new one.
      */
     private volatile CompletableFuture<?> retiring = CompletableFuture.completedFuture(null);
 
@@ -323,8 +325,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     public void release() {
         running.leaveSleepersToNext();
         running.release();
-        // release() has stopped some threads, which the watchdog would consider stuck. Restart the watchdog with only
-        // the remaining threads.
+        // The watchdog would mistake the threads that release() has just stopped for stuck ones. This call restarts it
+        // with only the remaining threads.
         var unused = signals.continueWith(running);
     }
 
@@ -340,8 +342,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     /**
-     * Resumes after a failed handover by starting a new load balancer in this process, in the same way that a new
-     * process would start.
+     * Recovers from a failed handover. The running load balancer has already left the cluster, so this method starts a
+     * fresh instance in the same process and hands the sockets to it. Retries until it succeeds or shutdown is
+     * requested.
      */
     @Override
     public void resume() {
@@ -371,10 +374,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     /**
-     * Switches clients from the old load balancer instance to a new instance in this process.
+     * Waits for {@code next} to become ready, and then moves the clients from {@code before} to it. Both instances run
+     * in this process.
      *
-     * @param next the new load balancer. It is closed on failure, because it holds the ports that the next attempt
-     *     needs
+     * @param next the new load balancer; closed on failure, to free its ports for another attempt
      */
     private void succeed(LoadBalancer before, LoadBalancer next, HandoverState handedOver) {
         boolean done = false;

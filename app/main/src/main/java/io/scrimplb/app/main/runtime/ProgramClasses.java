@@ -50,7 +50,10 @@ final class ProgramClasses {
             "io.scrimplb.app.routing.registry",
             "io.scrimplb.app.core.store");
 
-    /** A backend forwards client traffic only if one of these packages is in use. */
+    /**
+     * The packages with which a backend forwards client traffic. If it has loaded neither, the proxy's transport
+     * classes need not be preloaded.
+     */
     private static final List<String> FORWARDING =
             List.of("io.scrimplb.proxy.tunnel", "io.scrimplb.app.routing.local.server");
 
@@ -95,8 +98,11 @@ final class ProgramClasses {
     }
 
     /**
-     * Preloads all classes of every package from which at least one class is already loaded. Packages of disabled
-     * features have no loaded classes and are therefore skipped.
+     * Preloads the remaining classes of each Scrimp LB package that is in use, meaning that one of its classes is
+     * already loaded. This skips the packages of disabled features.
+     *
+     * @param program the jar file
+     * @param except packages to skip even if they are in use
      */
     static void load(File program, ClassLoader loader, List<String> except) {
         try (JarFile jar = new JarFile(program)) {

@@ -28,8 +28,8 @@ public final class SignalLoop {
     private static final int FORCED = 143;
 
     /**
-     * Maps a signal name to the hint that is logged if this process ignores that signal. Each hint names a command to
-     * use instead. A process ignores some signals when it is started with {@code nohup}, or with {@code &} in a script.
+     * The alternative command to suggest for each signal that this process may be unable to receive. A process ignores
+     * SIGHUP if it was started with {@code nohup}, and SIGINT if a script started it with {@code &}.
      */
     private static final Map<String, String> INSTEAD =
             Map.of("HUP", "'kill -USR1 %d' reloads the configuration", "INT", "'kill %d' stops it");
@@ -45,7 +45,7 @@ public final class SignalLoop {
     private final List<String> ignored = new ArrayList<>();
     private volatile boolean over;
     private volatile @Nullable RunningRole running;
-    /** Whether {@link #await} has begun shutting down the role, after which the role can no longer be replaced. */
+    /** Whether {@link #await} has begun to shut down. From then on, {@code running} must not change. */
     private boolean closing;
 
     /**
@@ -71,8 +71,8 @@ public final class SignalLoop {
     }
 
     /**
-     * Starts a graceful shutdown, as the first SIGTERM does. Forcing an immediate exit still takes two real signals
-     * afterwards.
+     * Starts a graceful shutdown. The call does not count as a signal, so a single SIGTERM that arrives afterwards does
+     * not force an immediate exit.
      */
     void retire() {
         over = true;
@@ -85,7 +85,8 @@ public final class SignalLoop {
     }
 
     /**
-     * Replaces the running role instance. The caller must close the previous instance.
+     * Makes {@code next} the instance that this loop monitors, reloads and eventually shuts down. The caller must close
+     * the instance that it replaces.
      *
      * @return false if shutdown has already begun, in which case nothing changes
      */
@@ -98,7 +99,7 @@ public final class SignalLoop {
         return true;
     }
 
-    /** Prevents further replacements and returns the role instance to shut down. */
+    /** Returns the load balancer or backend to shut down, and makes later calls to {@code continueWith} fail. */
     private synchronized RunningRole last(RunningRole first) {
         closing = true;
         return Objects.requireNonNullElse(running, first);

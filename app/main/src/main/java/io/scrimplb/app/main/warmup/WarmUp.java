@@ -120,12 +120,12 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Warms up the JVM before this process takes over from a running load balancer. It runs a complete throwaway load
-     * balancer with logging suppressed. Blocks for several seconds and ignores failures.
+     * Warms up the JVM before this process takes over from a running load balancer. It does so by running a complete
+     * throwaway load balancer, logging only errors. Blocks for several seconds and ignores failures.
      *
-     * <p>Unlike {@link #requestPath}, this also warms up the startup code. The old process leaves the cluster and
-     * closes its admin address before the new one starts up, so backend changes go unnoticed until startup finishes. On
-     * a busy machine, the warm-up cut startup from 5.5 to 0.8 seconds.
+     * <p>Unlike {@link #requestPath}, this also speeds up the real startup that follows (from 5.5 to 0.8 seconds on a
+     * busy machine). That matters because the old process has left the cluster by then, so neither process notices
+     * changes to the backends until startup is complete.
      */
     public static void beforeReplacing(boolean tls) {
         LogLevel level = new LogLevel();
@@ -274,8 +274,8 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Accepts connections from the load balancer, which uses one persistent connection for requests and may open
-     * another to check the port.
+     * Runs the dummy application that answers the warm-up requests. Each connection gets its own thread, because the
+     * load balancer may probe the port while it keeps another connection open for requests.
      */
     private void answer() {
         while (!application.isClosed()) {

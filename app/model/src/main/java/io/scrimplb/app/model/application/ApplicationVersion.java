@@ -33,8 +33,8 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
     private final String text;
 
     /**
-     * Identifies the release line, which is the version without its last number, such as 1.4 for 1.4.2. A version with
-     * only one number is a release line of its own. Versions of the same release line serve requests side by side.
+     * Identifies the release line, a group of compatible versions that may serve requests side by side. It is derived
+     * by dropping the last number, so 1.4.2 and 1.4.3 share a line. A version with a single number forms its own line.
      */
     private final String line;
 
@@ -94,8 +94,8 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
     }
 
     /**
-     * Returns whether the name {@code written} refers to the given application. If the name has a version suffix, the
-     * version must match too.
+     * Returns whether {@code written} refers to the given application. For example, {@code catalog} matches every
+     * version of that application, whereas {@code catalog-1.4.2} matches only version 1.4.2.
      *
      * @param announced the application's version, or null if it has none
      */
@@ -112,8 +112,8 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
     }
 
     /**
-     * Returns whether the two versions belong to the same release line, which means that they are equal or differ only
-     * in the last of several numbers. {@link #NONE} belongs to every release line.
+     * Returns whether this version and {@code other} differ at most in their last number, as 1.4.2 and 1.4.3 do.
+     * Versions that consist of a single number must be equal. {@link #NONE} matches every version.
      */
     public boolean isSameReleaseLine(ApplicationVersion other) {
         return text.isEmpty() || other.text.isEmpty() || line.equals(other.line);

@@ -5,17 +5,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Specifies the headers and credentials to remove from every request to an application.
+ * Lists the headers and credentials to remove from every request to an application. This keeps clients from forging
+ * identity headers, and keeps an application from seeing passwords or session cookies that are meant for another one.
  *
- * <p>The registry inserts this specification as the first filter of each application that uses {@code auth}. It does
- * the same for applications that could receive credentials meant for one that uses {@code auth}.
- *
- * <p>The proxy cannot run this specification, so the load balancer must first replace it with an actual filter.
+ * <p>The registry makes this the first filter of each application that uses {@code auth} or could receive such
+ * credentials. It is only a description, which the load balancer must replace with an executable filter before passing
+ * it to the proxy.
  *
  * @param headers the headers that only {@code auth} may set, in addition to the identity headers that the proxy always
  *     removes
  * @param cookies the name prefixes of session cookies
- * @param users the users whose passwords are meant for another owner's application; may contain {@link #ANY_USER}
+ * @param users the users whose passwords are removed, because they are for an application run by someone else; may
+ *     contain {@link #ANY_USER}
  * @param logins the application's authentication services, which may serve their own paths on its hosts
  * @param ofTenant whether a tenant may receive the application's requests
  */

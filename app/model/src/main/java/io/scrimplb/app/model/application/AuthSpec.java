@@ -34,11 +34,12 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     public static final String EVERYBODY = "*";
 
     /**
-     * The context in which the filter is used, as determined by the registry.
+     * Information that the registry adds to an {@code auth} filter once it knows which application the filter belongs
+     * to.
      *
-     * @param tenant the tenant whose CPU share is charged for password checks; empty for the operator
+     * @param tenant the tenant whose CPU allowance pays for the slow password checks; empty for the operator
      * @param byOperator whether the operator configured the filter
-     * @param login the login to use; empty if the filter does not name a usable login
+     * @param login the authentication service that the filter names; empty if it names none that is usable
      */
     public record Scope(String tenant, boolean byOperator, Optional<LoginConfig> login) {
         public static final Scope UNKNOWN = new Scope("", false, Optional.empty());
@@ -67,9 +68,9 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     }
 
     /**
-     * Returns the application's hosts to which the filter can apply, given its conditions. If the application has a
-     * wildcard such as {@code *.example.com} and the filter is limited to {@code a.example.com}, the result contains
-     * the narrower name.
+     * Narrows an application's {@code hosts} to those on which the filter's conditions allow it to run. For example, if
+     * the application serves {@code *.example.com} and the filter is limited to {@code a.example.com}, the result is
+     * {@code a.example.com}.
      */
     public static List<String> hostsOf(FilterSpec filter, Collection<String> hosts) {
         if (!(filter instanceof ConditionalSpec conditional)) {
@@ -86,7 +87,10 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
                 .toList();
     }
 
-    /** Returns a variant of the filter that applies to all requests for its domains, regardless of path and client. */
+    /**
+     * Returns the filter with all its conditions removed except those on domains. A filter for {@code
+     * example.com/admin}, for example, becomes a filter for all of {@code example.com}.
+     */
     public static FilterSpec forWholeDomains(FilterSpec filter) {
         if (!(filter instanceof ConditionalSpec conditional)) {
             return filter;

@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The effects of a change, as human-readable lines.
+ * Describes to the user what a change to the applications would do, with one line per effect.
  *
- * @param takesAway the lines that say what clients lose and what becomes exposed. Any reasons for requiring
+ * @param takesAway the harmful effects: what becomes unreachable or loses its protection. Those that require
  *     confirmation come first
- * @param others all other lines
- * @param needsConfirmation whether the change must be confirmed. This is required if it takes a live route from another
- *     application, or if a route loses its protection by moving to a different application
+ * @param others all other effects
+ * @param needsConfirmation whether the user must confirm the change. This is the case if it takes a route from a
+ *     running application, or moves a protected route to an application without that protection
  */
 public record Effects(List<String> takesAway, List<String> others, boolean needsConfirmation) {
     public static final Effects NONE = new Effects(List.of(), List.of(), false);

@@ -45,7 +45,10 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
         domains = List.copyOf(domains);
     }
 
-    /** Returns the {@link #headers} that clients may not send to any application. */
+    /**
+     * Returns the {@link #headers} that tell an application who the user is, such as {@code Remote-User}. Clients may
+     * not send these to any application, because they could impersonate other users.
+     */
     public List<String> identityHeaders() {
         return headers.stream().filter(name -> !isCredential(name)).toList();
     }
@@ -122,7 +125,10 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
                                 && Claims.covers(domain, oidc.issuer().getHost().toLowerCase(Locale.ROOT)));
     }
 
-    /** Returns whether this login service is provided by the operator's application with the given name. */
+    /**
+     * Returns whether forward authentication requests for this login are sent to the operator's application named
+     * {@code application}.
+     */
     public boolean isServedBy(String application) {
         return kind instanceof Forward forward && forward.application().equals(Optional.of(application));
     }

@@ -6,14 +6,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Explains why an {@code auth} filter cannot use the authentication service that it names, and therefore responds with
- * 503. The explanation appears in validation warnings and in the problems reported for running applications.
+ * A configuration mistake that keeps an {@code auth} filter from using its authentication service, such as a misspelt
+ * login name. Clients get 503 until it is fixed. It is shown as a validation warning and as a problem of the running
+ * application.
  */
 public record LoginMisfit(String fault, String remedy) {
 
     /**
-     * Returns the reason why the filter cannot use the login, if any. Only reasons that apply to every host are
-     * checked.
+     * Checks that the login named by {@code auth} exists and suits the filter's {@code emails} and {@code groups}
+     * rules. Does not check whether the login covers the application's domains.
+     *
+     * @param named the login with that name, or empty if none is defined
+     * @return the mistake, or empty if there is none
      */
     public static Optional<LoginMisfit> of(AuthSpec auth, Optional<LoginConfig> named) {
         if (named.isEmpty()) {
@@ -36,7 +40,7 @@ public record LoginMisfit(String fault, String remedy) {
         return Optional.empty();
     }
 
-    /** Returns the problem to report for hosts outside the login's domains. */
+    /** Returns the mistake of using {@code login} on a host that its {@code domains} setting does not cover. */
     public static LoginMisfit outside(LoginConfig login) {
         return new LoginMisfit(
                 "uses the login " + login.name() + " outside its domains", "add the domain to the login's domains");
@@ -67,7 +71,7 @@ public record LoginMisfit(String fault, String remedy) {
                         .map(host -> "auth " + outside(login).text("clients of " + host))));
     }
 
-    /** Describes the problem and its remedy. The text completes a sentence whose subject is the filter. */
+    /** Formats the problem and its remedy as a message. The caller puts the word "auth" in front. */
     private String text(String clients) {
         return fault + ", so " + clients + " get 503: " + remedy;
     }

@@ -152,8 +152,8 @@ public final class DocumentEditor {
     }
 
     /**
-     * Updates a list by inserting and removing elements. Elements that have a counterpart in the new list stay in place
-     * and keep their comments.
+     * Edits the list at {@code path} until it equals {@code value}. Elements that occur in both lists are updated in
+     * place, so that they keep their comments.
      */
     private void updateList(JsonPointer path, JsonNode value) throws UneditableException {
         JsonNode wanted = asText(value);
@@ -176,7 +176,10 @@ public final class DocumentEditor {
         }
     }
 
-    /** Searches a list, starting at {@code from}, for an equal value or an object with the same keys. Returns -1 if there is none. */
+    /**
+     * Finds the entry of {@code list} that corresponds to {@code element}, starting at index {@code from}. Two objects
+     * correspond if they have the same keys, and other values if they are equal. Returns -1 if there is no such entry.
+     */
     private static int indexOfCounterpart(JsonNode element, JsonNode list, int from) {
         for (int i = from; i < list.size(); i++) {
             if (element.isObject() ? keysOf(element).equals(keysOf(list.get(i))) : element.equals(list.get(i))) {
@@ -186,7 +189,10 @@ public final class DocumentEditor {
         return -1;
     }
 
-    /** Inserts a value before an existing element of a list, and before the comment lines above that element. */
+    /**
+     * Inserts {@code value} at {@code index} in the list at {@code path}. Comment lines above the existing element stay
+     * with that element.
+     */
     private void insert(JsonPointer path, int index, JsonNode value) throws UneditableException {
         JsonNode expected = root.value.deepCopy();
         ((ArrayNode) expected.at(path)).insert(index, asText(value));
@@ -340,7 +346,10 @@ public final class DocumentEditor {
         return into.substring(0, position) + addition + into.substring(position);
     }
 
-    /** Writes an entry of a YAML block. A list of objects gets one line for each element, and all other values fit on one line. */
+    /**
+     * Formats an object entry or a list element in YAML's indented block style. Lists of objects are spread over
+     * several lines, and other values are written inline.
+     */
     private static String blockEntry(@Nullable String key, JsonNode value, String indent, String newline) {
         if (key == null && value instanceof ObjectNode object && !object.isEmpty()) {
             return blockEntries(object, indent, newline);

@@ -11,8 +11,9 @@ import java.util.Optional;
  *     default
  * @param required whether the enclosing object must contain the key
  * @param secret whether the value is masked wherever it is shown
- * @param protects whether null is an error, because leaving the value blank would remove a protection
- * @param doc a one-sentence description for the reference page
+ * @param protects whether this is a security setting. If so, a null value is an error, rather than being treated as
+ *     unset
+ * @param doc a short description for the reference page
  * @param aliases alternative names for the key
  * @param <T> the Java type that the value is converted to
  */

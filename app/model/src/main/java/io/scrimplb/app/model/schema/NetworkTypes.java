@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /** Types for ports, addresses and domains. Host names are never resolved. */
 public final class NetworkTypes {
-    /** RFC 1035, section 2.3.4. */
+    /** Maximum length of a domain name (RFC 1035, section 2.3.4). */
     private static final int MAX_DOMAIN_CHARACTERS = 253;
 
     private static final int HIGHEST_PORT = 65535;

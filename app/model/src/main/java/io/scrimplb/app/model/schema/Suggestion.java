@@ -57,9 +57,11 @@ public final class Suggestion {
     }
 
     /**
-     * Returns the candidate with the smallest edit distance from the word, allowing one edit for every three letters.
-     * An edit is an insertion, a deletion, a substitution or a swap of adjacent letters. If no candidate is close
-     * enough, returns the first candidate that starts or ends with the word, or vice versa.
+     * Returns the candidate that the user most likely meant by {@code word}.
+     *
+     * <p>First looks for the candidate with the smallest edit distance, tolerating one typo for every three letters. If
+     * none is close enough, accepts a match in which one word is a prefix or suffix of the other, such as {@code
+     * secret} for {@code cluster-secret}.
      */
     public static Optional<String> closest(String word, Collection<String> candidates) {
         if (word.isEmpty() || word.length() > MAX_CHARACTERS) {

@@ -140,7 +140,10 @@ public final class Values {
         return value;
     }
 
-    /** Returns a list in which each element that is itself a list, such as a preset of networks, is replaced by its elements. */
+    /**
+     * Flattens a list by one level. Nested lists come from presets: {@code cloudflare}, for example, is written as one
+     * element but parsed into many networks.
+     */
     static List<Object> expandPresets(List<?> list) {
         List<Object> expanded = new ArrayList<>();
         for (Object element : list) {
@@ -154,8 +157,8 @@ public final class Values {
     }
 
     /**
-     * Returns the value of the key that has the given type, if the value was set explicitly and is valid. The object
-     * must have at most one key of that type.
+     * Looks up a value by its type instead of its key. The object must have at most one key of that type. Returns empty
+     * if the value is invalid or was not set explicitly.
      */
     @SuppressWarnings("unchecked") // The key has this type.
     public <T> Optional<T> findWritten(ValueType<T> type) {
@@ -177,7 +180,10 @@ public final class Values {
         return written.containsKey(key);
     }
 
-    /** Returns an object that contains the original source nodes of the given keys. */
+    /**
+     * Returns the {@code wanted} keys as the user wrote them, without conversion or defaults. Keys that were not set
+     * are left out.
+     */
     public ConfigNode.Mapping written(Collection<Key<?>> wanted) {
         Map<String, ConfigNode> nodes = new LinkedHashMap<>();
         for (Key<?> key : wanted) {

@@ -17,7 +17,9 @@ final class LineQueue {
         final byte[] bytes;
         /** The offset just past the last complete line. */
         final AtomicInteger end = new AtomicInteger();
-        /** Set when the chunk is full, after the last change of {@link #end}. */
+        /**
+         * The next chunk, or null while this one is still being filled. Once it is set, {@link #end} stops advancing.
+         */
         volatile @Nullable Chunk next;
 
         Chunk(int size) {
@@ -33,7 +35,7 @@ final class LineQueue {
 
     private Chunk last = new Chunk(CHUNK_BYTES);
     private Chunk first = last;
-    /** Number of bytes of the first chunk that have been written. */
+    /** Number of bytes of the first chunk that have already been passed to the log writer. */
     private int written;
 
     /** An empty chunk kept for reuse. */

@@ -5,7 +5,7 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** A file or standard output, to which the lines are written. */
+/** The destination of the access log: a file or standard output. */
 interface LogTarget {
     /** Returns the name to use in messages. */
     String name();

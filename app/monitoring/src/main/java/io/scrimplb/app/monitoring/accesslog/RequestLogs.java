@@ -27,7 +27,7 @@ public final class RequestLogs implements AccessLog, Feature {
     private final @Nullable QueuedAccessLog accessLog;
     private final RequestSampler sampler = new RequestSampler();
 
-    /** @param accessLog empty if it is off */
+    /** @param accessLog the access log, or empty if access logging is disabled */
     public RequestLogs(Optional<QueuedAccessLog> accessLog) {
         this.accessLog = accessLog.orElse(null);
     }
@@ -71,8 +71,8 @@ public final class RequestLogs implements AccessLog, Feature {
     }
 
     /**
-     * Does nothing. This process keeps serving its remaining clients after handing over to a successor, and must still
-     * log their requests.
+     * Does nothing. When a new process takes over the ports, this process still serves its open connections and must
+     * keep logging their requests.
      */
     @Override
     public void release() {}

@@ -39,8 +39,8 @@ public final class RequestSampler {
     static final int MAX_TROUBLE_RINGS = 128;
 
     /**
-     * Number of ordinary requests kept per application. This exceeds the number sampled per second, so a reader that
-     * polls every second misses no samples.
+     * Number of ordinary (neither failed nor slow) requests kept per application. The buffer holds more than one second
+     * of samples, so a reader that polls every second misses none.
      */
     static final int KEPT_ORDINARY = 128;
 
@@ -50,10 +50,10 @@ public final class RequestSampler {
      */
     static final int MAX_ORDINARY_RINGS = 32;
 
-    /** Name of the ring for requests without a route. */
+    /** The placeholder application name for requests that matched no route. */
     private static final String NO_APPLICATION = "";
 
-    /** The rings for one severity. */
+    /** Stores one category of requests (failed, slow or ordinary), in one ring buffer per application. */
     private final class Kind {
         private final RequestSeverity severity;
         private final int capacity;
@@ -97,8 +97,8 @@ public final class RequestSampler {
         private final AccessLog unlogged = new Entrance(this, false);
 
         /**
-         * The time at which this ring's leaky-bucket rate limiter will be empty. Races between event loops are
-         * harmless.
+         * The state of the leaky bucket that limits the sampling rate. Each sample moves this time further into the
+         * future, and sampling pauses while it is too far ahead. Races between event loops are harmless.
          */
         private volatile long fullUntil = nanoTime.getAsLong();
 
@@ -156,11 +156,14 @@ public final class RequestSampler {
         this.ordinary = new Kind(RequestSeverity.NONE, KEPT_ORDINARY, MAX_ORDINARY_RINGS, 50, KEPT_ORDINARY / 2);
     }
 
-    /** Returns the receiver for a request's record, or null if it is not sampled. See {@link AccessLog#receiver}. */
+    /**
+     * Decides whether to keep a request as a sample. Returns the log to write the request to, or null to skip it. See
+     * {@link AccessLog#receiver}.
+     */
     @Nullable
     AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
-        // Sample a request that is neither failed nor slow only if it was chosen for logging. Always skip such requests
-        // to the web console, which polls constantly.
+        // Failed and slow requests are always worth sampling. Skip other requests if the log-requests setting excludes
+        // them, or if they go to the web console, which polls constantly.
         if (severity == RequestSeverity.NONE && (!chosen || RoutingHints.CONSOLE_UPSTREAM.equals(application))) {
             return null;
         }

@@ -33,8 +33,8 @@ final class RotatedFile implements LogTarget {
     private long limit;
 
     /**
-     * @param maxBytes 0 for no limit
-     * @param keep number of earlier files, at least 1
+     * @param maxBytes the size at which the file is rotated; 0 for no limit
+     * @param keep the number of rotated files to keep; at least 1
      */
     RotatedFile(Path file, long maxBytes, int keep) {
         this.file = file;

@@ -17,7 +17,7 @@ record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> end
         CHANGED,
         /** An operator has announced maintenance. */
         MAINTENANCE,
-        /** The member that reported the problem is offline. */
+        /** It is unknown whether the problem was solved, because the cluster member that reported it is offline. */
         UNKNOWN
     }
 

@@ -38,31 +38,32 @@ public final class Alerts implements AutoCloseable {
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * How many times the problem list is normally evaluated during the delay between the start of a problem and its
-     * alert.
+     * A problem causes an alert only after it has lasted for the {@code alerts.after} delay. The problem list is
+     * normally polled at least this many times within that delay.
      */
     private static final int EVALUATIONS = 5;
 
     /**
-     * Minimum number of times to evaluate the problem list before alerting on a new problem. Load balancers exchange
-     * their results after each evaluation, and need several rounds to agree on which of them sends the alert.
+     * Minimum number of times to poll the problem list within the {@code alerts.after} delay, even if polling is
+     * expensive. Load balancers exchange their findings after each poll, and need several exchanges to agree on which
+     * of them sends the alert.
      */
     private static final int MIN_EVALUATIONS = 4;
 
     /**
-     * The pause between evaluations of the problem list grows to this multiple of the time that one evaluation takes.
-     * Evaluations therefore use only about 1 % of a core, even with thousands of applications.
+     * Limits polling of the problem list to about 1 % of a core. For example, if one poll takes 50 ms because there are
+     * thousands of applications, the pause before the next grows to 5 s.
      */
     private static final int PAUSE_FACTOR = 100;
 
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
-    /** How long a message from another load balancer remains valid. */
+    /** How long the incident list received from another load balancer is used if no newer list arrives. */
     private static final Duration MESSAGE_LIFETIME = LONGEST_PAUSE.multipliedBy(3);
 
     /**
-     * A fake member ID for incidents restored from disk after a restart. It sorts after all real IDs. Alerts are sent
-     * by the member with the lowest ID, so the fake member is never picked as the sender.
+     * Incidents restored from disk are treated as if a peer with this made-up ID had reported them. The load balancer
+     * with the lowest ID sends the alerts, so this ID sorts last to ensure that a real one is chosen.
      */
     private static final String PREDECESSOR = "\uffff";
 
@@ -93,10 +94,10 @@ public final class Alerts implements AutoCloseable {
     private @Nullable String saved;
 
     /**
-     * Creates the alert service. The suppliers are called at each evaluation.
+     * Creates the alert service. The suppliers are called each time it checks for problems.
      *
-     * @param status returns empty until all applications in the cluster are known, so that none is reported lost too
-     *     early
+     * @param status supplies the status. It returns empty during startup, so that applications that have not been
+     *     announced yet are not reported as down
      * @param shared used to tell whether an incident ended only because of maintenance
      * @param file stores the open incidents, so that their end can be reported after a restart
      */
@@ -151,8 +152,8 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * Evaluates the problem list. If the evaluation fails or cannot run yet, this load balancer stops reporting its
-     * incidents to its peers. Once its last report expires, a peer takes over sending alerts.
+     * Checks for problems and queues any alerts that are due. If that is not possible, stops sharing incidents with the
+     * other load balancers, so that one of them takes over alerting after a timeout.
      */
     private void evaluateOrWithdraw(PeerView view) {
         boolean evaluated = false;
@@ -272,8 +273,11 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * Returns the incidents that each peer last reported, keyed by member ID. A peer that has left or stopped reporting
-     * is included one last time, with only the incidents whose alerts were delivered.
+     * Returns the incidents that each other load balancer last reported, keyed by member ID.
+     *
+     * <p>When a load balancer leaves or falls silent, the others must take over its work. Its incidents with
+     * undelivered alerts are dropped, so that another load balancer sends those. Its incidents with delivered alerts
+     * are returned once more, so that they are not alerted twice.
      */
     private Map<String, Map<String, SharedIncident>> others(PeerView view, Instant now) {
         Map<String, Map<String, SharedIncident>> others = new HashMap<>();

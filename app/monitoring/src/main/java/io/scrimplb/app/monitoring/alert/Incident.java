@@ -10,9 +10,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this load balancer reports the start and end of an incident. The eligible load balancer with the
- * lowest ID sends each alert. The others remember that it was sent, so that any of them can report the end. Not
- * thread-safe.
+ * Tracks one problem, and decides when this load balancer must send an alert about its start or end. Not thread-safe.
+ *
+ * <p>Several load balancers may see the same problem. To avoid duplicates, only the one with the lowest ID sends the
+ * alert. The others remember that it was sent, so they can report the end even if the sender is gone by then.
  */
 final class Incident {
     /** How long an ended incident is still shared with the other load balancers. */
@@ -25,8 +26,8 @@ final class Incident {
     static final Duration AWAY_LIMIT = Duration.ofMinutes(10);
 
     /**
-     * The grace period for a member that detected a problem, went offline and has now returned. If the member does not
-     * detect the problem again within this time, the incident counts as solved.
+     * How long a cluster member that comes back online has to confirm a problem that it reported earlier. If it does
+     * not, the problem counts as solved.
      */
     static final Duration RETURN_GRACE = Duration.ofSeconds(15);
 
@@ -145,8 +146,8 @@ final class Incident {
     }
 
     /**
-     * Returns the start alert for a newly added webhook. Returns empty if the incident is not open or another load
-     * balancer is responsible for it.
+     * Recreates the alert that announced this incident, so that it can be sent to a newly added webhook. Returns empty
+     * if the incident is not open, or if another load balancer sends its alerts.
      */
     Optional<AlertMessage> begin() {
         return isOpen(state) && responsible

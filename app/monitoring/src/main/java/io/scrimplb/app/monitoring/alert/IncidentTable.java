@@ -51,8 +51,8 @@ final class IncidentTable {
     }
 
     /**
-     * Returns whether {@code message} would report an incident as solved although a current problem still has the same
-     * summary.
+     * Returns whether {@code message} would misleadingly say "solved" while {@code found} contains another problem with
+     * the same summary. This happens, for example, when one error in a file is fixed but the file has a second error.
      */
     private static boolean goesOn(AlertMessage message, List<TrackedProblem> found) {
         return message.ended().isPresent()
@@ -63,7 +63,10 @@ final class IncidentTable {
                                 .equals(message.tracked().problem().summary()));
     }
 
-    /** Returns the start alert of each open incident for which this load balancer is responsible. */
+    /**
+     * Returns the alerts that tell a newly added webhook about the ongoing incidents. Omits incidents whose alerts
+     * another load balancer sends.
+     */
     List<AlertMessage> open() {
         return incidents.values().stream()
                 .flatMap(incident -> incident.begin().stream())

@@ -26,43 +26,45 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Groups problems into incidents, each of which causes an alert. Not thread-safe.
+ * Groups related problems into incidents, so that each group causes only one alert. Not thread-safe.
  *
- * <p>Problems belong to the same incident if they have the same subject, state and key. For problems without a state or
- * key, the subject and summary are compared.
+ * <p>Problems are related if they have the same subject, state and key. For problems with neither state nor key, the
+ * summary is compared instead.
  *
- * <p>Quotas keep a tenant from flooding the operator with alerts, for example by creating many broken applications.
- * Each tenant and the operator have one quota per kind of subject, such as applications or members. All problems beyond
- * a quota share a single incident.
+ * <p>A tenant could flood the operator with alerts, for example by creating many broken applications. Each tenant
+ * therefore has a quota of incidents about applications, another for cluster members, and so on. The operator has
+ * larger quotas. Problems beyond a quota are combined into one "too many alerts" incident.
  */
 final class ProblemIncidents {
     /**
-     * Maximum number of incidents per tenant and kind of subject. An incident counts while it is open, and for {@link
-     * #QUOTA_PERIOD} after it ends.
+     * Limits alert floods: a tenant can cause at most this many incidents about its applications, as many about its
+     * cluster members, and so on. An incident counts until {@link #QUOTA_PERIOD} after it has ended.
      */
     static final int QUOTA = 10;
 
     /**
-     * Maximum number of open or recently ended incidents per kind of subject, for subjects that belong to the operator.
-     * Incidents about an operator's application being down are exempt from this limit.
+     * The equivalent of {@code QUOTA} for problems that do not belong to a tenant. It does not apply when one of the
+     * operator's applications is down, which always gets its own alert.
      */
     static final int OPERATOR_QUOTA = 30;
 
     static final Duration QUOTA_PERIOD = Duration.ofHours(1);
 
     /**
-     * Factor that slows down alerts for a flapping problem. A recurring incident stays open for a while after its
-     * problem disappears. Each recurrence within {@link #QUOTA_PERIOD} multiplies that time by this factor.
+     * Reduces alerts for a problem that keeps coming and going. If a problem returns within {@link #QUOTA_PERIOD}, its
+     * next "solved" alert is delayed in case it returns again. Each recurrence multiplies the delay by this factor.
      */
     private static final int DAMPING = 4;
 
     /**
-     * The kind of subject whose problems never trigger alerts. Anyone who can reach the cluster port can cause these
-     * one-off problems, and could otherwise flood the operator with alerts.
+     * Problems with this subject kind never cause alerts. Anyone who can reach the cluster port can provoke them, and
+     * could otherwise flood the operator with alerts.
      */
     private static final String CLUSTER = "cluster";
 
-    /** The subject kinds whose name is a member name. */
+    /**
+     * The subject kinds of problems that concern a cluster member. For these, the subject's name identifies the member.
+     */
     private static final Set<String> MEMBER_KINDS = Set.of("member", "backend", "tunnel of");
 
     /** Maximum length of a tenant name in a message. */
@@ -92,9 +94,11 @@ final class ProblemIncidents {
     private final List<Episode> ended = new ArrayList<>();
 
     /**
+     * Groups the current {@code problems} into incidents, and returns one entry per incident.
+     *
      * @param self this load balancer
-     * @param tenants the function returned by {@link #tenants}
-     * @param after see {@link Incident#update}
+     * @param tenants finds the tenant that a problem's subject belongs to; see {@link #tenants}
+     * @param after how long a problem must last to cause an alert; see {@link Incident#update}
      */
     List<TrackedProblem> find(
             Member self,
@@ -150,8 +154,8 @@ final class ProblemIncidents {
     }
 
     /**
-     * Starts a new occurrence of an incident. If the subject's owner has used up its incident quota, returns the
-     * owner's catch-all incident instead. That incident covers all problems beyond the quota.
+     * Starts an incident for a newly seen problem, and counts it against the quota of the affected tenant or the
+     * operator. If that quota is used up, returns the combined "too many alerts" incident instead.
      */
     private Episode begin(
             TrackedProblem tracked,
@@ -200,8 +204,8 @@ final class ProblemIncidents {
     private static TrackedProblem track(Member self, Problem problem) {
         IncidentKind kind = IncidentKind.of(problem);
         Subject subject = problem.subject();
-        // If the subject has no name, qualify it with this load balancer's name and address. Two hosts may share a
-        // name, and the member ID would change on restart.
+        // For an unnamed subject, such as the access log, each load balancer needs its own incident. Identify this load
+        // balancer by name and address, because names need not be unique and member IDs change on restart.
         String place = subject.name().isEmpty()
                 ? subject + " on " + self.name() + " " + AddressText.of(self.address())
                 : subject.toString();
@@ -213,8 +217,8 @@ final class ProblemIncidents {
     }
 
     /**
-     * Returns the subject name of the catch-all incident. Once a tenant or the operator has used up its quota of
-     * incidents, all its further problems are combined into this one.
+     * Returns the name, such as "(others of acme)", under which a tenant's problems are combined once it has caused too
+     * many alerts. An empty {@code tenant} stands for the operator.
      */
     private static String overflow(String tenant) {
         return tenant.isEmpty()

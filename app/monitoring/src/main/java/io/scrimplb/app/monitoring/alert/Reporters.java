@@ -14,10 +14,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The members that are currently able to report problems. Their names are stable across restarts, except for the
- * backends of tenants. Immutable.
+ * Tells whether the cluster member that reported a problem is still online. If it is not, the problem's disappearance
+ * does not mean that it was solved. Immutable.
  *
- * @param backends the backend names, keyed by handle
+ * <p>Members are identified by names such as "the backend web1". These stay the same after a restart, except for
+ * tenants' backends.
+ *
+ * @param backends the name of each backend, keyed by its member handle
+ * @param present the names of the members that are online
  */
 record Reporters(Map<String, String> backends, Set<String> present) {
     static Reporters of(PeerView view, List<MemberStatus> members) {

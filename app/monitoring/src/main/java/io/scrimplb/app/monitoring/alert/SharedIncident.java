@@ -17,8 +17,8 @@ import java.util.Map;
  * @param tracked the problem, without its message text
  * @param seen whether the sending load balancer currently sees the problem
  * @param since when the incident began
- * @param over the start time of the most recent occurrence that was reported as ended; {@link Instant#EPOCH} if there
- *     is none
+ * @param over tells the receiver that every occurrence of this problem that began at or before this time has been
+ *     reported as ended; {@link Instant#EPOCH} if none has
  */
 record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant since, Instant over) {
     /**
@@ -92,7 +92,10 @@ record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant
         tracked = tracked.withTexts("", "");
     }
 
-    /** See {@link TrackedProblem#from}. */
+    /**
+     * Returns a copy that names {@code member} as the problem's reporter, unless it already has one. See {@link
+     * TrackedProblem#from}.
+     */
     SharedIncident from(String member) {
         return new SharedIncident(tracked.from(member), state, seen, since, over);
     }

@@ -4,11 +4,12 @@ import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.ProblemCode;
 
 /**
- * A problem together with the key of its incident.
+ * A problem that is being watched for alerting. Together, {@code kind} and {@code subject} identify its incident on all
+ * load balancers.
  *
- * @param subject distinguishes the incident from others of the same kind; identical on every load balancer
- * @param problem the problem. If it was seen only by another load balancer, its message is empty. See {@link Reporters}
- *     for how the reporting member is named
+ * @param subject what the incident is about, such as the name of an application that is down
+ * @param problem the problem. Its message is empty if only another load balancer has seen it. Its reporter is named as
+ *     in {@link Reporters}
  */
 record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
 
@@ -24,7 +25,7 @@ record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
                 kind, subject, code.of(problem.summary(), message, hint).withReporter(problem.reporter()));
     }
 
-    /** Returns a copy with this reporter, unless the problem already has one. */
+    /** Returns a copy that names {@code member} as the problem's reporter. An existing reporter is kept. */
     TrackedProblem from(String member) {
         return problem.reporter().isEmpty() ? new TrackedProblem(kind, subject, problem.withReporter(member)) : this;
     }

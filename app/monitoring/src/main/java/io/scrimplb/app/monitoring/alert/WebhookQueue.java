@@ -43,7 +43,10 @@ final class WebhookQueue {
     private final String sender;
 
     private final Deque<AlertMessage> waiting = new ArrayDeque<>();
-    /** The messages of incidents that have had a delivery failure. They are sent after all other messages. */
+    /**
+     * The retry queue, which is served only when {@code waiting} is empty. It holds the messages whose delivery failed
+     * and, to keep them in order, any later messages about the same incidents.
+     */
     private final Deque<AlertMessage> failed = new ArrayDeque<>();
     /** True while a request is in flight or a retry delay is running. */
     private boolean busy;

@@ -27,7 +27,8 @@ record WebhookResponse(int status, Optional<Duration> retryAfter, String text) {
 
     private static final int MAX_CHARS = 200;
     /**
-     * Minimum length of a URL component that is treated as a secret. Shorter components are words such as {@code api}.
+     * When a webhook's response is quoted, parts of the webhook URL are masked in case they are secrets. Parts shorter
+     * than this, such as {@code api}, stay visible.
      */
     private static final int SHORTEST_SECRET = 6;
 

@@ -12,7 +12,7 @@ import java.util.List;
 
 /** {@code /api/v1/doctor}: checks this process and its environment. Stateless. */
 public final class DoctorResource {
-    /** The response. */
+    /** The response body of {@code /api/v1/doctor}. */
     public record Findings(String role, List<Entry> checks) {}
 
     /**

@@ -35,7 +35,10 @@ public final class FleetResources {
     private final Overview overview;
     private final Predicate<String> isCurrent;
 
-    /** @param isCurrent whether a revision is the current one of its document */
+    /**
+     * @param isCurrent tests whether a revision ID denotes the latest change to a configuration document. Only such a
+     *     change is offered for undo
+     */
     public FleetResources(FleetView fleet, EventFeed feed, Overview overview, Predicate<String> isCurrent) {
         this.fleet = fleet;
         this.feed = feed;

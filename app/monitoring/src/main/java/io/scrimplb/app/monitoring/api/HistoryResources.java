@@ -16,7 +16,7 @@ import java.util.List;
 
 /** The API resources for the traffic history of the last 30 days and the events during that time. Thread-safe. */
 public final class HistoryResources {
-    /** Maximum number of event marks, beyond which a chart becomes unreadable. The newest marks are kept. */
+    /** Maximum number of events to mark on a traffic chart, so that it stays readable. The newest events are kept. */
     private static final int MAX_MARKS = 50;
 
     private final FleetView fleet;

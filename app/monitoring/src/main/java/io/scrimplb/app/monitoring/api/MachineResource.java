@@ -129,7 +129,8 @@ public final class MachineResource implements Feature, MembershipEvents {
             // row if the backend belongs to a tenant (to show a Revoke button) or has an old cluster secret (to show a
             // warning).
             boolean needsOwnRow = !listing.claims().isOperator() || !listing.hasPresentSecret();
-            // A tenant must not pass for the backend on one of the operator's machines.
+            // Show the full name if the short one is ambiguous. Always show it for a tenant's backend, which could
+            // otherwise pose as one of the operator's machines.
             boolean needsFullName =
                     !listing.claims().isOperator() || namesakes.getOrDefault(roleAndDisplayName(listing), 0L) > 1;
             machines.add(new MachineEntry(

@@ -7,7 +7,10 @@ import static io.scrimplb.app.core.process.ProblemCode.warning;
 
 import io.scrimplb.app.core.process.ProblemCode;
 
-/** The results of the checks of {@code scrimp doctor}. The kind of each subject is the name of the check. */
+/**
+ * The findings that {@code scrimp doctor} can report. The first argument of each definition names the check under which
+ * it is listed, such as "ports".
+ */
 public enum DoctorFinding implements ProblemCode {
     CHECK_TIMED_OUT(unknown("doctor", "The check took too long.", "")),
     CHECK_FAILED(unknown("doctor", "The check failed: {error}.", "")),

@@ -63,7 +63,7 @@ final class StatusReader {
                 applications.unanswered());
     }
 
-    /** Converts the result of {@link #read}, or a selection from it. */
+    /** Converts the JSON returned by {@link #read} to a {@code Status}. The caller may have removed entries from it. */
     Status bind(JsonNode response) {
         addMissingFields(response.path("problems"));
         if (!backend) {
@@ -79,10 +79,10 @@ final class StatusReader {
     }
 
     /**
-     * Adds the fields that a process of an earlier version does not send, so that its problems can be read during an
-     * upgrade.
+     * Fills in the {@code code}, {@code hint} and {@code subject} of problems that lack them. Older versions do not
+     * send these fields, and the CLI may talk to one during an upgrade.
      *
-     * @param entries a JSON array, which is changed in place
+     * @param entries a JSON array of problems, which is changed in place
      */
     static void addMissingFields(JsonNode entries) {
         String application = Subject.APPLICATION + ' ';

@@ -70,7 +70,10 @@ final class StatusSummary {
                 : (serving.stream().allMatch(Condition::isHeld) ? serving.get(0).state() : "ok") + detail;
     }
 
-    /** Returns one sentence for each version that is not in the normal serving state. */
+    /**
+     * Describes the application's rollout, with one sentence for each version in a special state, such as a canary or a
+     * version that was rolled back.
+     */
     static List<String> versions(ApplicationEntry application) {
         return application.versions().stream()
                 .filter(version -> version.state() != RolloutPlan.Role.SERVING)
@@ -80,8 +83,8 @@ final class StatusSummary {
     }
 
     /**
-     * Returns the application's name for display on a backend, adding "(sleeping)" if it is asleep. The check relies on
-     * the backend's status omitting the endpoints of applications that are awake.
+     * Returns the application's name for {@code scrimp status} on a backend, followed by "(sleeping)" if it is asleep.
+     * A backend lists endpoints only for sleeping applications, so any endpoint means that it is asleep.
      */
     static String nameAtBackend(ApplicationEntry application) {
         return application.name() + (application.endpoints().isEmpty() ? "" : " (sleeping)");

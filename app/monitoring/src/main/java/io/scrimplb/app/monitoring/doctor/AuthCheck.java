@@ -91,7 +91,11 @@ final class AuthCheck {
                 .findFirst();
     }
 
-    /** Runs the check on a backend, which knows only the filters of its own applications. */
+    /**
+     * Runs the check on a backend. Warns about each application that requires authentication but listens on all
+     * interfaces, because clients could connect to it directly. Authentication that is configured only on the load
+     * balancer is not visible here.
+     */
     static List<Problem> run(List<Application> applications, IntPredicate isOpen) {
         return applications.stream()
                 .filter(application -> application.hasPort()

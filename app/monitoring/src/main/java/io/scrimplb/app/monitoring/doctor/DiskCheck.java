@@ -40,8 +40,8 @@ final class DiskCheck {
     }
 
     /**
-     * Checks whether a disk is running out of space. A disk that is at least half empty causes no warning as long as it
-     * has {@code NEEDED_BYTES} free, because some volumes are simply small.
+     * Rates the free space on a disk. Less than {@code NEEDED_BYTES} is an error. Less than {@code NEAR_BYTES} is a
+     * warning, except on a small disk that is still at least half empty.
      *
      * @param totalBytes the size of the disk
      */

@@ -58,10 +58,10 @@ public final class Doctor {
     }
 
     /**
-     * Creates a doctor that lists already known problems first, followed by the results of its checks. An "ok" result
-     * is omitted if its subject has a known problem.
+     * Creates a doctor that lists the problems already in the status, followed by the results of its own checks. To
+     * avoid contradictions, it does not report "ok" for an area, such as ports, that has a known problem.
      *
-     * @param known supplies the already known problems
+     * @param known supplies the problems already in the status
      * @param checks creates the checks for each run, so that they use no memory between runs
      */
     Doctor(Callable<List<Problem>> known, Supplier<List<Check>> checks, Duration limit) {

@@ -36,7 +36,10 @@ final class DomainCheck {
     private static final int SECONDS = 5;
     /** Maximum number of domains listed in one message. */
     private static final int MAX_LISTED = 5;
-    /** The sample label used to look up a wildcard domain. */
+    /**
+     * Replaces the wildcard for a DNS lookup: {@code *.example.com} is checked by resolving {@code
+     * scrimp-doctor.example.com}.
+     */
     private static final String ANY_LABEL = "scrimp-doctor.";
 
     private DomainCheck() {}
@@ -88,8 +91,9 @@ final class DomainCheck {
                         .filter(address -> !own.contains(address))
                         .findFirst()
                         .orElseThrow();
-                // The domain resolves to an unrecognized address, which could still be our public address behind NAT.
-                // Call it wrong only if it is private, or if we know our own public address in that IP family.
+                // The domain points to an address that is not known to be ours. Behind NAT, it could still be our
+                // public address. We can rule that out if the address is private, or if we already know our public
+                // address for that IP version.
                 boolean known = PrivateAddresses.isPrivate(other)
                         || own.stream().anyMatch(ours -> !PrivateAddresses.isPrivate(ours) && sameFamily(ours, other));
                 (known ? foreign : translated).add(domain + " (" + other.getHostAddress() + ")");

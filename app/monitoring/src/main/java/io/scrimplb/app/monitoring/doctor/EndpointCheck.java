@@ -54,7 +54,11 @@ final class EndpointCheck {
         return findings;
     }
 
-    /** Returns a finding that lists the UDP applications without known problems, which cannot be probed. */
+    /**
+     * Returns a finding that says the applications in {@code udp} were not checked, because a UDP port cannot be tested
+     * by connecting. Leaves out those in {@code reported}, which already have a known problem. Returns empty if none
+     * remain.
+     */
     static Optional<Problem> notAsked(Stream<String> udp, Set<String> reported) {
         String names = udp.filter(name -> !reported.contains(name))
                 .distinct()
@@ -109,8 +113,8 @@ final class EndpointCheck {
     }
 
     /**
-     * Returns an endpoint's probe result, or null if it was not probed. An endpoint behind a tunnel cannot be probed
-     * directly, so it counts as refusing connections if the proxy has ejected it.
+     * Returns the result of connecting to an endpoint, or null if it was not tested. An endpoint behind a tunnel cannot
+     * be tested directly. It counts as refusing connections if the proxy has stopped using it after failures.
      */
     private static @Nullable Result result(EndpointStatus endpoint, Map<String, Result> results) {
         Result found = results.get(endpoint.address());

@@ -62,14 +62,17 @@ public final class PeerProbe implements Feature {
         }
     }
 
-    /** The times are in milliseconds since the epoch. */
+    /**
+     * A peer's probe results. The timestamps are in milliseconds since the epoch on the peer's clock, and are used to
+     * measure clock skew.
+     */
     private record Response(String version, long receivedAt, long sentAt, SortedMap<Integer, Result> ports) {}
 
     /** The connect timeout, which allows for a retransmission after 1 s. */
     private static final Duration CONNECT = Duration.ofMillis(2_500);
     /**
-     * How long to wait for all responses. A blocked port uses all of {@link #CONNECT}, and the rest allows for a busy
-     * peer.
+     * How long to wait for the other load balancers to report their probe results. Probing a firewalled port takes the
+     * full {@link #CONNECT} timeout, and a busy peer needs extra time on top.
      */
     private static final Duration LIMIT = Duration.ofSeconds(6);
     /** Maximum number of ports per request, which keeps responses fast. */

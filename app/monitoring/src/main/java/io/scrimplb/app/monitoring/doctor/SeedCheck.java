@@ -33,7 +33,10 @@ public record SeedCheck(
     static final String NAME = "seeds";
 
     private static final Duration CONNECT = Duration.ofMillis(1_500);
-    /** Number of missed publishing periods after which a seed is considered stale. */
+    /**
+     * A load balancer republishes its address periodically. The doctor reports an error if that has not succeeded for
+     * this many periods.
+     */
     private static final int PERIODS = 3;
     /** How far a seed's timestamp may be in the future before clock skew is reported. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);

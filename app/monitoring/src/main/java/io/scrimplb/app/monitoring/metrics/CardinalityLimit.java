@@ -6,8 +6,9 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits the cardinality of a label. The first values seen get their own series for as long as they exist, and all
- * further values are reported as {@code other}. Not thread-safe.
+ * Limits the number of distinct values of a Prometheus label, such as application names. Values are admitted first
+ * come, first served, and stay admitted until they disappear. Values beyond the limit are reported as {@code other}.
+ * Not thread-safe.
  */
 final class CardinalityLimit {
     /** The label value used for everything beyond the limit. */
@@ -20,7 +21,10 @@ final class CardinalityLimit {
         this.limit = limit;
     }
 
-    /** Has to be called with all existing values at each scrape, before {@link #label}. */
+    /**
+     * Forgets the label values that are no longer {@code present}, and admits new ones up to the limit. Call this at
+     * each scrape, before {@link #label}.
+     */
     void refresh(Collection<String> present) {
         admitted.retainAll(new HashSet<>(present));
         for (String value : present) {

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Registers the metrics of the load balancer components that are not features. Their sources are queried at each
- * scrape, on an arbitrary thread.
+ * Registers the metrics for traffic, memory, maintenance and certificates. Their values are read at each scrape, on an
+ * arbitrary thread.
  */
 public final class LoadBalancerMetrics {
     private static final Descriptor CERTIFICATE_EXPIRY = new Descriptor(

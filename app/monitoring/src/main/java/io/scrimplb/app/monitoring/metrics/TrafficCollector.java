@@ -31,7 +31,7 @@ final class TrafficCollector implements MultiCollector {
     /** Maximum number of endpoints with their own series, across all applications. Each has about 9 series. */
     static final int MAX_ENDPOINTS = 2_000;
 
-    /** The state label of an endpoint with no adverse conditions. */
+    /** The value of the {@code state} label for an endpoint that is healthy and in service. */
     private static final String FIT = "fit";
 
     private static final StatusClass[] CLASSES = StatusClass.values();
@@ -55,8 +55,8 @@ final class TrafficCollector implements MultiCollector {
         Collection<EndpointCounters> endpoints = source.endpoints();
         Collection<ApplicationCounters> faults = source.applications();
         Set<String> names = new LinkedHashSet<>();
-        // Only a limited number of names get their own series. Add NO_APPLICATION first, so that it is always among
-        // them.
+        // Requests that match no application should always have their own metric series. Add their placeholder name
+        // first, because names beyond the limit are merged into "other".
         names.add(RequestCounters.NO_APPLICATION);
         faults.forEach(counters -> names.add(counters.application()));
         requests.forEach(counters -> names.add(counters.application()));

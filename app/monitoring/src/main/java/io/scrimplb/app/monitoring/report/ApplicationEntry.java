@@ -40,9 +40,10 @@ public record ApplicationEntry(
         Map<String, Double> requestsByLoadBalancer) {
 
     /**
-     * An endpoint. {@link EndpointStatus} describes the fields up to {@code version}.
+     * An endpoint of the application. {@link EndpointStatus} describes the fields up to {@code version}.
      *
-     * @param loadBalancers the load balancers that see this condition; empty if all of them do
+     * @param loadBalancers if the load balancers disagree about the endpoint's state, the names of those that report
+     *     {@code condition}; otherwise empty
      */
     public record Endpoint(
             String address,
@@ -72,8 +73,9 @@ public record ApplicationEntry(
         public static final Condition FIT = new Condition("fit", null, null);
 
         /**
-         * The states in order of importance. States set by an operator come first, because they explain the other
-         * states.
+         * The endpoint states, most important first. If several apply, only the first is shown. States set by an
+         * operator lead the list because they explain the rest: a disabled endpoint, for example, may well be unhealthy
+         * too.
          */
         private static final List<String> STATES = List.of(
                 "disabled",
@@ -122,8 +124,8 @@ public record ApplicationEntry(
         }
 
         /**
-         * Returns whether the endpoint is not serving clients. An endpoint that is merely waiting for its version to be
-         * promoted does not count.
+         * Returns whether the endpoint is out of service for a reason worth showing. Waiting for a rollout to switch
+         * traffic to the endpoint's version is normal, and does not count.
          */
         public boolean isTroubled() {
             return !serves() && !state.equals(EndpointFact.WAITING.label());

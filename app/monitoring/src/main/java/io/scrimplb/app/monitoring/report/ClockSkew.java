@@ -29,15 +29,16 @@ record ClockSkew(long aheadSeconds) {
     private static final int SECONDS_END = "2026-01-01T00:00:00".length();
 
     /**
-     * Returns the skew after a new measurement. Small changes are ignored, so that an event keeps the same timestamp in
-     * every response.
+     * Returns the clock skew to use after a new measurement. The current value is kept unless it is off by several
+     * seconds. Otherwise, network jitter would give the same event a different timestamp in each response.
      *
      * @param own the local time in milliseconds since the epoch
      * @param other the same moment on the peer's clock
      */
     ClockSkew next(long own, long other) {
         Duration ahead = Duration.ofMillis(own - other);
-        // Use a lower threshold for clearing the skew, so that a value near the tolerance does not flap.
+        // Start correcting for skew when it reaches TOLERANCE, but stop only when it falls below half of that.
+        // Otherwise, a borderline skew would keep switching the correction on and off.
         if (ahead.abs().compareTo(aheadSeconds == 0 ? TOLERANCE : TOLERANCE.dividedBy(2)) < 0) {
             return NONE;
         }
@@ -46,7 +47,10 @@ record ClockSkew(long aheadSeconds) {
                 : new ClockSkew(Math.round(ahead.toMillis() / 1e3));
     }
 
-    /** Returns a request's argument with its time converted to the local clock. */
+    /**
+     * Converts the start time of a peer's event query from the peer's clock to the local clock. For other kinds of
+     * query, returns {@code argument} unchanged.
+     */
     String translateRequest(FleetPart part, String argument) {
         return part == FleetPart.EVENTS && aheadSeconds != 0
                 ? EventQuery.parse(argument)
@@ -85,7 +89,10 @@ record ClockSkew(long aheadSeconds) {
         }
     }
 
-    /** Shifts a timestamp. The fractional digits are preserved, because timestamps are sorted as strings. */
+    /**
+     * Converts an ISO timestamp to the peer's clock. Its fractional digits are copied unchanged, because timestamps are
+     * later sorted as strings.
+     */
     private String translate(String time) {
         try {
             String seconds = Instant.parse(time.substring(0, SECONDS_END) + "Z")

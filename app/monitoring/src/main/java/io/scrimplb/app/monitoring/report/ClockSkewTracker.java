@@ -33,7 +33,10 @@ final class ClockSkewTracker {
         return now;
     }
 
-    /** Returns the skew if it has persisted long enough and has not been returned before. */
+    /**
+     * Returns the clock skew if it should be logged now: it differs from the last logged value, and has been stable for
+     * {@code LASTS_NANOS}. Each change is returned only once.
+     */
     synchronized Optional<ClockSkew> changeToLog(long nanos) {
         if (difference.equals(logged) || nanos - sinceNanos < LASTS_NANOS) {
             return Optional.empty();

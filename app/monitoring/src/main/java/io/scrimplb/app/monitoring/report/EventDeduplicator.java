@@ -11,8 +11,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Tracks the events that have already been sent to a client. The same event may reappear with an earlier timestamp.
- * This happens when a second load balancer reports it and has a clock that is behind. Not thread-safe.
+ * Prevents an event from being streamed to the same client twice. Not thread-safe.
+ *
+ * <p>Comparing timestamps for equality is not enough. An event seen by several load balancers carries the earliest of
+ * their timestamps, so its time can move back when another report arrives.
  */
 final class EventDeduplicator {
     private final Map<String, TreeSet<Instant>> times = new HashMap<>();

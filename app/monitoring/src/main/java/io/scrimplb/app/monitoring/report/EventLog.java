@@ -40,9 +40,9 @@ public final class EventLog {
 
     private record Entry(Instant time, ClusterEvent event) {
         /**
-         * Returns this event's group. When the log is full, events are evicted from the largest group. The group is
-         * normally the event kind, but all events caused by tenants share one group. A tenant's application is
-         * recognized by the {@code @} in its name.
+         * Returns the group in which this event competes for space: a full log evicts from its largest group. Each
+         * event kind is a group, except that all tenants' events share the group "@", so that they cannot crowd out the
+         * operator's. A tenant's application is recognized by the {@code @} in its name.
          */
         String group() {
             return event.byTenant()

@@ -29,9 +29,10 @@ final class EventMerge {
     private EventMerge() {}
 
     /**
-     * Returns the query with a slightly earlier start time, so that duplicates can be detected. Two load balancers may
-     * record the same event just before and just after the requested start. Without the first record, the second would
-     * look like a new event.
+     * Returns {@code query} with an earlier start time, for fetching the events to merge.
+     *
+     * <p>Suppose that a client asks for events since 12:00:00, and two load balancers logged the same event at 11:59:59
+     * and 12:00:01. Both records are needed to recognize that the event is not new.
      */
     static String from(String query) {
         return EventQuery.parse(query).shifted(SAME.negated()).text();

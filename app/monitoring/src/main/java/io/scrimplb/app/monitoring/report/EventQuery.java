@@ -33,8 +33,8 @@ public record EventQuery(Instant since, int limit, String object) {
     }
 
     /**
-     * Returns whether an event's object matches this query. A query for an application also matches its configuration
-     * document.
+     * Returns whether this query includes events about {@code target}. A query for an application also includes changes
+     * to that application's configuration.
      */
     boolean isAbout(ClusterEvent.Target target) {
         return object.isEmpty()

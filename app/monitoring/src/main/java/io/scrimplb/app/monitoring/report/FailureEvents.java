@@ -25,8 +25,8 @@ public final class FailureEvents {
     static final String RECOVERED = "requests-recovered";
 
     /**
-     * The kinds of events whose messages contain measured figures. Each load balancer reports different figures for the
-     * same event.
+     * The event kinds whose message is ignored when duplicates are detected. A message such as "12 % of requests are
+     * failing" differs between load balancers, even for the same outage.
      */
     static final Set<String> KINDS = Set.of(FAILING, RECOVERED);
 
@@ -36,7 +36,10 @@ public final class FailureEvents {
      */
     static final int SAMPLES_TO_BEGIN = 4;
 
-    /** The recovery thresholds as a fraction of the failure thresholds. */
+    /**
+     * A failing application recovers only when its error rate drops below this fraction of the failure threshold. The
+     * gap keeps a borderline application from flapping.
+     */
     private static final double CALM = 1 / 3.0;
     /** Number of consecutive good samples, about half a minute, before recovery is reported. */
     static final int SAMPLES_TO_END = 8;

@@ -24,8 +24,8 @@ public final class FleetMonitor implements Feature {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /**
-     * The pause between status polls grows to this multiple of the time that one poll takes. Polling therefore uses
-     * only 1 % of a core, even with thousands of applications.
+     * Limits status polling to about 1 % of a core. For example, if one poll takes 50 ms because there are thousands of
+     * applications, the next follows after 5 s.
      */
     private static final int PAUSE_FACTOR = 100;
 
@@ -139,8 +139,8 @@ public final class FleetMonitor implements Feature {
         last = now;
         pollNanos = System.nanoTime() - start;
         if (first) {
-            // Record availability right after the first poll. After a restart, applications count as down until this is
-            // done.
+            // Update the uptime statistics now instead of at the next sample. A restart counts as downtime until the
+            // first update, so waiting would overstate it.
             observe();
         }
     }

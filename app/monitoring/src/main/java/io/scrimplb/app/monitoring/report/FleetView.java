@@ -127,7 +127,10 @@ public final class FleetView implements Feature {
         });
     }
 
-    /** Returns the answers by member id, with the local answer under "". Suspected members are not asked. */
+    /**
+     * Queries all load balancers, except those suspected of being down. Returns their responses by member ID, with this
+     * load balancer's own under the empty string.
+     */
     private Map<String, ArrayNode> askAll(FleetPart part, String argument) {
         List<String> alive = peers.view().stream()
                 .flatMap(view -> view.otherIds().stream().filter(view::isAlive))
@@ -259,7 +262,11 @@ public final class FleetView implements Feature {
         return names;
     }
 
-    /** Combines the lists, merging entries that differ only in their {@code since} field. */
+    /**
+     * Adds the entries of all load balancers to {@code list}, without duplicates. Entries that differ only in their
+     * {@code since} time count as duplicates, and the earliest time is kept. Each entry names the load balancers that
+     * reported it.
+     */
     private static void union(Map<String, ArrayNode> byName, ArrayNode list) {
         Map<JsonNode, ObjectNode> merged = new LinkedHashMap<>();
         byName.forEach((name, entries) -> {

@@ -13,8 +13,9 @@ import java.util.Map;
 /** Sums the time series of several load balancers. Stateless. */
 final class HistoryMerge {
     /**
-     * Number of time steps by which one load balancer's series may lag behind the newest series and still count as
-     * current. Some lag is normal, because load balancers take their samples at different moments.
+     * A merged chart normally ends at the newest point that all load balancers have recorded. A load balancer that is
+     * more than this many points behind is not waited for. Some lag is normal, because they sample at different
+     * moments.
      */
     private static final int LATE_STEPS = 2;
 
@@ -57,7 +58,10 @@ final class HistoryMerge {
         percentiles(parts, first, points, into);
     }
 
-    /** Returns the newest step that is present in all series, ignoring series that are no longer being sampled. */
+    /**
+     * Returns the time step at which the merged chart ends: the latest one that every load balancer has reached. Load
+     * balancers that are more than {@code LATE_STEPS} behind are ignored.
+     */
     private static int last(List<JsonNode> parts) {
         int newest = parts.stream().mapToInt(HistoryMerge::last).max().orElse(0);
         return parts.stream()
@@ -71,7 +75,11 @@ final class HistoryMerge {
         return part.path(TrafficHistory.LAST).asInt();
     }
 
-    /** @param asCounts whether to convert each rate to a total count for its time step */
+    /**
+     * Adds up {@code field} across the load balancers, and appends one total per chart point to {@code sums}.
+     *
+     * @param asCounts whether to convert per-second rates to the count for the whole time step
+     */
     private static void sum(String field, boolean asCounts, List<JsonNode> parts, int first, ArrayNode sums) {
         for (int step = first; step < first + HistorySpan.POINTS; step++) {
             double sum = 0;

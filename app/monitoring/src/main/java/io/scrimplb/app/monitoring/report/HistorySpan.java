@@ -3,7 +3,10 @@ package io.scrimplb.app.monitoring.report;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** The time range of a history. Longer spans use longer steps, so that all spans have the same number of points. */
+/**
+ * The time range of a traffic chart. Each chart point covers one interval, called a step. Longer ranges use longer
+ * steps, so all charts have the same number of points.
+ */
 public enum HistorySpan {
     QUARTER("15m", 4, 24),
     HOUR("1h", 16, 24),
@@ -43,8 +46,8 @@ public enum HistorySpan {
     }
 
     /**
-     * Returns the number of steps that the {@link UsageLedger} uses for this span. They are longer than chart steps;
-     * for a month, each step is a UTC day.
+     * Returns the number of intervals into which the {@link UsageLedger} divides this time range. For example, a day
+     * has 24 hours, and a month has 30 UTC days. Charts use shorter intervals.
      */
     int usageSteps() {
         return usageSteps;

@@ -7,8 +7,8 @@ import java.util.Optional;
 /** Learns an application's typical latency in order to detect slow requests. Not thread-safe. */
 final class LatencyBaseline {
     /**
-     * The weight of older samples is halved after this many samples, which span 15 minutes. That is slow enough that a
-     * slowdown of a few minutes does not become the baseline.
+     * Each time this many samples (15 minutes) have been added, all counts in the latency baseline are halved. Old
+     * latencies thus fade out, but slowly enough that a brief slowdown does not become the new normal.
      */
     private static final int HALF_LIFE = HistorySpan.POINTS;
 
@@ -21,8 +21,8 @@ final class LatencyBaseline {
     private static final double HALF = 0.5;
 
     /**
-     * Minimum number of latency observations for a usable baseline. This corresponds to about 100 requests, because
-     * samples overlap and each request is counted in about ten of them.
+     * Minimum number of recorded latencies before the baseline is trusted. This takes only about 100 requests, because
+     * sampling windows overlap and record each request about ten times.
      */
     private static final int ENOUGH = 1_000;
 

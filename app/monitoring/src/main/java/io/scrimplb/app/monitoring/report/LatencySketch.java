@@ -3,8 +3,9 @@ package io.scrimplb.app.monitoring.report;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
 
 /**
- * Encodes a latency distribution in {@link #BYTES} bytes, for use in long time series. Each byte holds the histogram
- * bucket of one fixed percentile. Every percentile shown to users has its own byte, and so loses no precision.
+ * Compresses a latency histogram to {@link #BYTES} bytes, so that one can be stored for every chart point. Each byte
+ * stands for a fixed percentile, such as the median, and holds the number of the histogram bucket in which it falls.
+ * The percentiles shown to users are all stored, so they lose no precision.
  *
  * <p>Merging the sketches of several load balancers is approximate. For example, the merged 95th percentile may really
  * be the 90th.
@@ -19,7 +20,10 @@ final class LatencySketch {
 
     private LatencySketch() {}
 
-    /** Writes a sketch. Without latencies, all bytes are 0. */
+    /**
+     * Stores the percentiles of {@code latencies} in the array {@code to}, starting at offset {@code at}. An empty
+     * distribution is stored as zeros.
+     */
     static void write(LatencyDistribution latencies, byte[] to, int at) {
         long all = latencies.count();
         long seen = 0;

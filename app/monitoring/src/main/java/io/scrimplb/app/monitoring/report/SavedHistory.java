@@ -25,7 +25,8 @@ public final class SavedHistory {
     static final Duration PAUSE = Duration.ofMinutes(3);
 
     /**
-     * Minimum interval between saves of the events. The first event after a quiet period is saved with the next sample.
+     * Minimum interval between saves of the event log. If the last save is older than this, a new event is saved within
+     * seconds.
      */
     private static final Duration EVENT_PAUSE = Duration.ofMinutes(1);
 
@@ -45,7 +46,10 @@ public final class SavedHistory {
     private boolean released;
     private boolean sampled;
 
-    /** @param replacing whether another process has served the clients until now */
+    /**
+     * @param replacing whether this process is taking over from a running process, in which case the restart does not
+     *     count as downtime
+     */
     public SavedHistory(SavedStates files, TrafficHistory history, EventLog events, boolean replacing) {
         this.history = history;
         this.events = events;
@@ -95,7 +99,10 @@ public final class SavedHistory {
         }
     }
 
-    /** Saves everything for the successor process. No samples may be taken afterwards. */
+    /**
+     * Saves the history so that the process that replaces this one can load it. Traffic sampling must already have
+     * stopped.
+     */
     synchronized void release() {
         if (open) {
             saveAll();
@@ -107,7 +114,8 @@ public final class SavedHistory {
         open = false;
         long now = System.nanoTime();
         Map<String, Usage> served = history.takeServed();
-        // Save usage and charts only if this process recorded anything. It may have failed during startup.
+        // If this process recorded nothing, for example because it failed during startup, leave the usage and chart
+        // files as they are.
         if (sampled || !served.isEmpty() || events.added() > 0) {
             history.add(served);
             usageFile.save(now);
@@ -157,8 +165,9 @@ public final class SavedHistory {
     }
 
     /**
-     * Adds the usage that old processes recorded while draining after a handover. Each such process leaves a file,
-     * which is deleted before it is merged so that it cannot be counted twice. Returns whether there were any files.
+     * Adds traffic that a replaced process served while finishing its last connections. That process writes the counts
+     * to a file when it exits. Each file is deleted before its counts are added, so they cannot be added twice. Returns
+     * whether any file was merged.
      */
     private boolean takeRemainders() {
         String[] names = remainders.path().toFile().list((directory, name) -> name.endsWith(REMAINDER));

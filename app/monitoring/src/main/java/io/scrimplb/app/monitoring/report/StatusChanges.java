@@ -60,7 +60,10 @@ final class StatusChanges {
         return changes.events;
     }
 
-    /** Marks the events caused by tenants. A backend that has not identified itself yet is treated as a tenant. */
+    /**
+     * Flags the events about tenants' backends, so that the event log can keep them from crowding out other events. A
+     * backend whose permissions are not known yet is assumed to be a tenant's.
+     */
     private void markTenants() {
         if (events.isEmpty()) {
             return;

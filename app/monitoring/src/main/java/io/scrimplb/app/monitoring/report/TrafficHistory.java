@@ -31,7 +31,10 @@ public final class TrafficHistory {
     static final String REQUESTS = "requests-per-second";
     static final String LATENCIES = "latencies";
 
-    /** The JSON field that holds the number of the last step in a series. */
+    /**
+     * The JSON field that tells when a chart series ends. Its value is the time of the last point, counted in time
+     * steps since the epoch.
+     */
     static final String LAST = "last";
 
     /** Memory limit for all application charts, which is enough for about 300 applications. */
@@ -43,15 +46,18 @@ public final class TrafficHistory {
     private static final int APPLICATION_BYTES = HistorySpan.values().length * TrafficSeries.BYTES;
     private static final int STEP_SECONDS = HistorySpan.QUARTER.stepSeconds();
 
-    /** Number of samples without requests after which an application's charts may be evicted to make room. */
+    /**
+     * Once an application has been idle for this many samples (15 minutes), its charts may be dropped to make room for
+     * those of another application.
+     */
     private static final int IDLE_SAMPLES = HistorySpan.POINTS;
 
-    /** Number of samples without requests after which an application's charts are empty and are discarded. */
+    /** Once an application has been idle for this many samples (30 days), its charts show nothing and are discarded. */
     private static final int EXPIRED_SAMPLES = HistorySpan.POINTS * HistorySpan.MONTH.stepSeconds() / STEP_SECONDS;
 
     /**
-     * When a traffic sample is taken late, its values are also used for the chart points that were missed, up to this
-     * many.
+     * Maximum number of missed chart points to fill in when a traffic sample is taken late. The sample's traffic is
+     * spread evenly over the current point and the missed ones.
      */
     private static final int MAX_MISSED = 2;
 
@@ -63,7 +69,10 @@ public final class TrafficHistory {
         private final LatencyBaseline latency = new LatencyBaseline();
         private int idleSamples;
 
-        /** @param steps the number of steps that the sample covers */
+        /**
+         * @param steps the number of sampling intervals over which to spread the traffic; more than 1 if the sample was
+         *     taken late
+         */
         void add(long epochSecond, int steps, Usage served, TrafficStats figures) {
             double seconds = steps * STEP_SECONDS;
             double[] numbers = {
@@ -90,13 +99,16 @@ public final class TrafficHistory {
     private final History total = new History();
     private final Map<String, History> applications = new HashMap<>();
 
-    /** Usage that has been added to the ledger but not yet to the charts. */
+    /**
+     * Each application's traffic that is already counted in the {@code UsageLedger}, and will be added to the charts
+     * with the next sample.
+     */
     private final Map<String, Usage> uncharted = new HashMap<>();
 
     private TrafficStats recent = IDLE;
     private long lastSample;
 
-    /** @param failures gets each sample */
+    /** @param failures examines each traffic sample for applications with a high error rate */
     public TrafficHistory(TrafficCounters traffic, Clock clock, FailureEvents failures) {
         this(traffic, clock, failures, maxApplications(Runtime.getRuntime().maxMemory()));
     }
@@ -145,7 +157,10 @@ public final class TrafficHistory {
         return served;
     }
 
-    /** Adds usage returned by {@link #takeServed} in this process or its predecessor. */
+    /**
+     * Adds each application's request and byte counts to the history. The counts come from {@link #takeServed}, either
+     * in this process or in the process that it replaced.
+     */
     synchronized void add(Map<String, Usage> served) {
         ledger.add(served, clock.millis());
         served.forEach((name, usage) -> uncharted.merge(name, usage, Usage::plus));
@@ -204,8 +219,9 @@ public final class TrafficHistory {
     }
 
     /**
-     * Creates charts for applications that have received their first requests. If the chart limit has been reached, a
-     * tenant's charts may be dropped to make room for the operator's, but never the reverse.
+     * Creates charts for applications that have traffic but no charts yet. The number of charts is limited, so this may
+     * evict those of an idle application. The operator's applications have priority: they can evict even a busy tenant
+     * application, and are never evicted for one.
      */
     private void admit() {
         applications.values().removeIf(history -> history.idleSamples > EXPIRED_SAMPLES);

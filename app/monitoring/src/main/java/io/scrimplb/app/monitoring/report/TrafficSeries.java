@@ -11,8 +11,9 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The traffic of an application or load balancer over one {@link HistorySpan}, stored in a ring buffer with one point
- * per step. The current step's point is the mean of its samples so far. Not thread-safe.
+ * The data of one traffic chart for an application or load balancer. The {@link HistorySpan} is divided into equal time
+ * steps, and a ring buffer holds one point per step. Each point is the mean of the samples taken during its step. Not
+ * thread-safe.
  */
 final class TrafficSeries {
     /** The names of the values in each point, in the order that {@link #add} expects. */
@@ -20,8 +21,8 @@ final class TrafficSeries {
             List.of(TrafficHistory.REQUESTS, "errors-per-second", "bytes-per-second", "in-flight");
 
     /**
-     * Estimated memory per series: the step number, sample count, values and sketch of each point, plus the current
-     * step's latency distribution.
+     * Estimated heap size of one series: the arrays that hold the chart points, plus the latency histogram of the
+     * newest point.
      */
     static final int BYTES = HistorySpan.POINTS * (4 + 2 + 4 * FIELDS.size() + LatencySketch.BYTES)
             + LatencyDistribution.BUCKETS * 8
@@ -76,7 +77,10 @@ final class TrafficSeries {
         return Math.floorMod(step, HistorySpan.POINTS);
     }
 
-    /** Rounds a rate, keeping enough precision to represent a single request in the longest step. */
+    /**
+     * Rounds a per-second rate. Small rates keep six decimals, so that a single request in several hours does not round
+     * to zero.
+     */
     static double rounded(double value) {
         double precision = value < 1 ? 1e6 : value < 1_000 ? 1e3 : 1;
         return Math.round(value * precision) / precision;
@@ -138,8 +142,9 @@ final class TrafficSeries {
             means[i] = in.readFloat();
         }
         in.readFully(sketches);
-        // Rebuild the current step's latency distribution from the saved sketch. Each request should count ten times,
-        // as it roughly does in live sampling. addTo() multiplies the weight by 1,000, so pass requests / 100.
+        // The newest point's latency histogram was not saved, so approximate it from the saved percentiles. Live
+        // sampling counts each request about ten times, so aim for a total count of 10 * requests. addTo() adds 1,000
+        // per unit of weight, hence the division by 100.
         double requests = (double) means[slot(current) * FIELDS.size()]
                 * samples[slot(current)]
                 * HistorySpan.QUARTER.stepSeconds();

@@ -56,8 +56,8 @@ record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSec
     }
 
     /**
-     * Combines this with another load balancer's usage for the same period. Traffic is summed, and the greater of the
-     * two uptimes is used.
+     * Combines this with another load balancer's figures for the same period. Traffic is summed. For uptime, the
+     * greater value is used, because an application is available as long as any load balancer can serve it.
      */
     Usage beside(Usage other) {
         long up = Math.max(upSeconds, other.upSeconds);

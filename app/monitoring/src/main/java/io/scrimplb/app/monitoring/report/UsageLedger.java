@@ -21,9 +21,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the requests, bytes and availability of every application over the last 30 days, as seen by this load
- * balancer. Durations are measured with the monotonic clock, and the wall clock only determines the step to which they
- * belong. Thread-safe.
+ * Records the requests, bytes, uptime and downtime of every application over the last 30 days, as seen by this load
+ * balancer. Thread-safe.
+ *
+ * <p>The figures are kept per time step, such as an hour or a day. The wall clock selects the step. Uptime is measured
+ * with the monotonic clock, so that changing the system time does not distort it.
  */
 final class UsageLedger {
     /**
@@ -39,12 +41,15 @@ final class UsageLedger {
     static final int MAX_ACCOUNTS = 20_000;
 
     /**
-     * The heap size divided by this value limits how many applications have their usage recorded. The limit is
-     * generous: a load balancer could not serve that many applications with the same heap.
+     * Usage is recorded for at most one application per this many bytes of heap. That is ample, because serving an
+     * application takes more heap than this.
      */
     private static final int HEAP_BYTES_PER_ACCOUNT = 20_000;
 
-    /** A gap this long between observations means that the process was stalled and served no clients. */
+    /**
+     * Uptime is normally updated every few seconds. After a gap longer than this, the process is assumed to have been
+     * frozen, so the gap does not count as uptime.
+     */
     private static final long STALL_SECONDS = 60;
 
     private static final long MILLIS = 1_000;
@@ -53,10 +58,16 @@ final class UsageLedger {
             Duration.ofDays(HistorySpan.MONTH.usageSteps()).toSeconds();
     private static final List<HistorySpan> SPANS = List.of(HistorySpan.values());
 
-    /** The placeholder tenant of an application that has received requests but has not yet appeared in a status. */
+    /**
+     * Stands in for an application's tenant until that is known. Traffic can be recorded before the first status poll
+     * reveals whom the application belongs to.
+     */
     private static final String UNKNOWN_TENANT = "?";
 
-    /** Endpoint states in which an endpoint is still used if there is no alternative. */
+    /**
+     * Endpoint states that do not count as downtime, because the proxy still sends requests to such an endpoint if it
+     * has no better one.
+     */
     private static final Set<EndpointFact> DOUBTS =
             Set.of(EndpointFact.UNCHECKED, EndpointFact.SUSPECTED, EndpointFact.LEAVING);
 
@@ -70,7 +81,10 @@ final class UsageLedger {
     private static final class Account {
         private final byte[][] series = new byte[SPANS.size()][];
 
-        /** Usage in the current step that has not yet been added to the series. */
+        /**
+         * Recent usage that has not been added to {@code series} yet. Collecting it here avoids unpacking and repacking
+         * the series for every sample.
+         */
         private Usage open = Usage.NONE;
 
         private String tenant = UNKNOWN_TENANT;
@@ -88,21 +102,24 @@ final class UsageLedger {
     private Map<String, Account> accounts = new HashMap<>();
 
     /**
-     * A timestamp within the time step whose usage is currently being collected in {@code Account.open}. The step is
-     * that of the shortest history span.
+     * The time under which the pending usage in {@code Account.open} will be recorded, in milliseconds since the epoch.
      */
     private long openMillis;
 
-    /** When the availability was last counted; 0 for never. */
+    /** When uptime and downtime were last updated, in milliseconds since the epoch; 0 for never. */
     private long observedMillis;
 
     private @Nullable Long observedNanos;
 
-    /** Whether this was the only load balancer at the last observation. */
+    /**
+     * Whether this was the only load balancer when uptime was last updated. If so, any time during which it was not
+     * running counts as downtime for the applications.
+     */
     private boolean alone;
 
     /**
-     * The gap between the previous process and this one is recorded as downtime. This is the start of that downtime.
+     * The start of the downtime that was recorded for the last restart, in milliseconds since the epoch. It is kept so
+     * that the downtime can be corrected if the clock turns out to have been wrong.
      */
     private long outageFrom;
 
@@ -117,7 +134,7 @@ final class UsageLedger {
         return (int) Math.min(MAX_ACCOUNTS, heapBytes / HEAP_BYTES_PER_ACCOUNT);
     }
 
-    /** Adds traffic, by application and for {@link #TOTAL}. */
+    /** Records traffic. The keys of {@code served} are application names, plus {@link #TOTAL} for the sum. */
     synchronized void add(Map<String, Usage> served, long nowMillis) {
         moveTo(nowMillis);
         served.forEach((name, usage) -> {
@@ -202,8 +219,8 @@ final class UsageLedger {
     }
 
     /**
-     * Returns the number of seconds that this process has been serving since the last observation. Any other elapsed
-     * time counts as an outage if this is the only load balancer.
+     * Returns the seconds since the previous call, or 0 if the process was restarted or frozen in between. Such an
+     * interruption is recorded as downtime, unless another load balancer was there to serve clients.
      */
     private long elapse(long nowMillis, long nowNanos) {
         Long before = observedNanos;
@@ -227,7 +244,11 @@ final class UsageLedger {
         return seconds > STALL_SECONDS ? 0 : seconds;
     }
 
-    /** @param sign 1 to add the outage, or -1 to subtract it again */
+    /**
+     * Records a period in which this load balancer was not running as downtime of its applications.
+     *
+     * @param sign 1 to add the downtime, or -1 to take back downtime that was added earlier
+     */
     private void outage(long fromMillis, long toMillis, int sign) {
         int affected = 0;
         for (Account account : accounts.values()) {
@@ -270,9 +291,9 @@ final class UsageLedger {
     }
 
     /**
-     * Returns the application names, starting with those whose usage records are most worth keeping. The operator's
-     * applications rank above tenants' applications. Ties favor applications that still exist, and then tenants with
-     * fewer applications.
+     * Returns the application names, ordered by whose usage to keep when space runs out. The operator's applications
+     * come before those of tenants. Within each group, existing applications come before removed ones. After that,
+     * tenants with fewer applications come first.
      */
     private List<String> byImportance() {
         Map<String, Integer> counts = new HashMap<>();

@@ -11,8 +11,8 @@ import java.util.Set;
 /** Computes each application's usage since the previous reading of the traffic counters. Not thread-safe. */
 final class UsageMeter {
     /**
-     * Number of readings without a change (one hour's worth) after which a removed application's counters are dropped.
-     * They are kept that long because connections may stay open after the removal.
+     * A removed application may still have open connections, so its traffic counters continue to be read. They are
+     * dropped once they have not changed for this many readings, which is one hour.
      */
     private static final int LINGER_READINGS = 900;
 

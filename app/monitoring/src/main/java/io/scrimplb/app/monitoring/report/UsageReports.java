@@ -30,8 +30,8 @@ final class UsageReports {
     static final int MAX_ENDPOINTS = 10;
 
     /**
-     * A JSON field used only between load balancers. It holds each step's {@link Usage} values, or null for a step
-     * without data.
+     * The JSON field in which load balancers send each other their {@link Usage} figures. It has one element per time
+     * interval, which is null if there is no data. API clients never see it.
      */
     private static final String STEPS = "steps";
 
@@ -80,7 +80,11 @@ final class UsageReports {
         return Entries.write(applications.map(application -> application.withEndpointLimit(limit)));
     }
 
-    /** @param application empty for all traffic */
+    /**
+     * Returns this load balancer's daily usage over the last 30 days.
+     *
+     * @param application the application name, or empty for all traffic
+     */
     ArrayNode days(String application) {
         ArrayNode entries = JsonNodeFactory.instance.arrayNode();
         writeSteps(application, HistorySpan.MONTH, entries.addObject());

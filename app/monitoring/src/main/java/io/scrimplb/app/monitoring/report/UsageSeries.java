@@ -4,9 +4,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reusable buffer for unpacking and updating an application's {@link Usage} over one {@link HistorySpan}. A packed
- * series takes about 4 bytes per idle step and 20 per busy step. Steps are numbered from the epoch and stored in any
- * order, so a clock jump overwrites nothing. Not thread-safe.
+ * A reusable buffer for reading and updating an application's usage history, which is otherwise kept packed in a byte
+ * array. The history has one {@link Usage} for each time step of a {@link HistorySpan}. Packed, an idle step takes
+ * about 4 bytes and a busy one 20. Not thread-safe.
+ *
+ * <p>Each step is stored with its number, counted from the epoch. Unlike in a ring buffer, a jump of the system clock
+ * therefore overwrites nothing.
  */
 final class UsageSeries {
     static final byte[] EMPTY = {};
@@ -17,7 +20,10 @@ final class UsageSeries {
      */
     private static final int MAX_STEPS = 64;
 
-    /** Number of steps kept beyond the span's length, so that a wrong clock does not immediately evict valid steps. */
+    /**
+     * Number of extra time steps to keep. If the system clock is briefly wrong, the bogus steps use this room instead
+     * of evicting valid history.
+     */
     private static final int SPARE_STEPS = 2;
 
     /** Maximum size of a packed series. Each number takes at most ten bytes. */
@@ -47,8 +53,9 @@ final class UsageSeries {
     }
 
     /**
-     * Packs the series. Each step is encoded as its number XORed with the previous step's number, a bitmask of the
-     * nonzero values, and those values.
+     * Encodes the series compactly. Each time step is written in three parts: the step number, a bitmask that tells
+     * which counters are nonzero, and those counters. The step number is XORed with the previous one, so that it
+     * usually fits in one byte.
      */
     byte[] pack() {
         position = 0;

@@ -64,10 +64,7 @@ record ApplicationCost(int loops) {
                 + (long) terms.connection().authorities().size() * AUTHORITY;
     }
 
-    /**
-     * Returns the heap cost in bytes of the endpoints that one source announces for an application. Routes are not
-     * included.
-     */
+    /** Returns the heap cost in bytes of the endpoints in {@code offer}. Its routes are not included. */
     long endpoints(Offer offer) {
         return offer.byEndpoint().stream()
                 .mapToLong(one -> endpoint(one.terms()))

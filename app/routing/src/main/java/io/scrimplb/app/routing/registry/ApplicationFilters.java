@@ -41,8 +41,9 @@ final class ApplicationFilters {
         Set<String> headers = replacedHeaders(wanted);
         headers.removeAll(replacedHeaders(filters));
         if (!headers.isEmpty()) {
-            // Strip the request headers that the wanted filters would have replaced, so that clients cannot forge them.
-            // Do this before all other filters, or the headers that those filters set would be stripped too.
+            // The operator's filters overwrite or remove these headers, but the application's old filters do not. Strip
+            // them so that clients cannot forge them. This must run first, or it would also strip values that other
+            // filters set.
             filters.add(
                     0,
                     new HeadersSpec(new HeaderEditSpec(Map.of(), Map.of(), List.copyOf(headers)), HeaderEditSpec.NONE));

@@ -14,18 +14,17 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Determines the name under which an announced application is registered. Settings, versions and metrics are keyed by
- * this name, so different owners must get different names.
+ * Gives each announced application a name that no other tenant can use. This matters because settings, versions and
+ * metrics are keyed by name.
  *
- * <p>Unqualified names such as {@code blog} belong to the operator. A tenant's name is qualified with a domain or port
- * that its token must allow, as in {@code blog@blog.example.com} or {@code db@:5432}. The two maps define exceptions
- * that may use an unqualified name.
+ * <p>Plain names such as {@code blog} belong to the operator. A tenant's application gets its domain or port appended,
+ * as in {@code blog@blog.example.com} or {@code db@:5432}. The tenant's token must allow that domain or port.
  *
  * <p>The name depends only on the announcement and the configuration, so all load balancers agree on it.
  *
- * @param owners the tenant to which an operator has assigned each unqualified name
- * @param scaled for each application name, the domains in the tokens that the orchestrator issues to that application's
- *     backends
+ * @param owners the plain names that the operator has handed over, each with the tenant that may use it
+ * @param scaled the applications that the orchestrator scales, which also keep their plain names. Each value lists the
+ *     domains in the join tokens of that application's backends
  */
 public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled) {
     /**
@@ -72,18 +71,18 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     }
 
     /**
-     * Returns whether a tenant is the one that the operator means by an {@code owner} setting. The setting identifies a
-     * tenant by a domain or port, which must appear in the tenant's {@code routes}.
+     * Returns whether the tenant with {@code rights} matches an application's {@code owner} setting. For example,
+     * {@code "owner": "example.com"} matches a tenant whose {@code routes} include that domain.
      *
-     * <p>A domain alone does not identify a tenant whose token allows every domain. Such a tenant must also use the
-     * port from the setting, or the default port if the setting has none.
+     * <p>A token that allows every domain would match too easily. Its holder must therefore also use the port in the
+     * setting, or the default port if the setting has none.
      */
     private static boolean isOwner(ApplicationOwner owner, Claims rights, RouteSet routes, int defaultPort) {
         boolean atPort = owner.port()
                 .map(port -> port == routes.port())
                 .orElse(routes.port() == defaultPort || !rights.allowsDomain(Claims.ANY_DOMAIN));
-        // If the owner setting names only a port, the tenant's routes must cover that whole port. Merely using the port
-        // does not identify a tenant, because several tenants can share a port with different domains.
+        // If the setting names only a port, require the tenant to have the whole port. Several tenants can share a port
+        // with different domains, so merely using it proves nothing.
         return atPort && owner.domain().map(routes.hosts()::contains).orElseGet(() -> takesWholePort(routes.hosts()));
     }
 

@@ -46,8 +46,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the part of a plan that concerns a single application. The results are memoised: an application is derived
- * again only if one of its inputs differs from the previous plan, so nothing ever has to be invalidated. Immutable.
+ * Builds each application's upstream (its endpoints, filters and health checks) and its status. A result is reused from
+ * the previous routing plan if its inputs are unchanged, so nothing ever has to be invalidated. Immutable.
  */
 final class ApplicationPlanner {
 
@@ -63,11 +63,11 @@ final class ApplicationPlanner {
             .flatMap(settings -> settings.health().check());
 
     /**
-     * The result for one application.
+     * The upstream, status and problems of one application.
      *
      * @param upstream null if the application has no routes
-     * @param upstreamFindings describes the parts omitted from the upstream
-     * @param offerFindings describes the rejected parts of the offers
+     * @param upstreamFindings problems found while building the upstream, such as a skipped endpoint
+     * @param offerFindings problems with what the backends announced, such as a forbidden domain
      * @param ownSettings null if the application has no settings of its own
      */
     record Planned(
@@ -90,8 +90,9 @@ final class ApplicationPlanner {
     private final Map<String, EndpointStatus.Origin> origins = new HashMap<>();
 
     /**
-     * The inputs that affect every application, apart from the policy. Results from the previous plan can be reused
-     * only if this list is unchanged. The list omits {@code origins}, because a member's origin never changes.
+     * Inputs that all applications depend on, such as the listeners. If this list changes, no cached result can be
+     * reused. The policy is compared separately, and {@code origins} needs no comparison because a member's machine
+     * name never changes.
      */
     private final List<Object> commonInputs;
 
@@ -128,9 +129,10 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the {@code results} of the earlier planner {@code other} that this planner may reuse. A change to one
-     * application's configuration invalidates only that application's result. A change that affects all applications,
-     * such as a new listener, invalidates all results.
+     * Returns the cached {@code results} that are still valid. Reconfiguring one application invalidates only its own
+     * result. A global change, such as a new listener, invalidates them all.
+     *
+     * @param other the planner that computed {@code results}
      */
     List<Planned> reusable(ApplicationPlanner other, List<Planned> results) {
         Set<String> reconfigured = policy.differences(other.policy).orElse(null);
@@ -271,9 +273,8 @@ final class ApplicationPlanner {
         double scale = weightScale(application.name(), serving);
         for (Offer offer : serving) {
             Branch branch = offer.terms().branch();
-            // A backend may announce a different health check than the rest of the application, for example because a
-            // new release moved the path. Use that check for this backend's endpoints. If the application already has a
-            // check, only its most trusted backends may deviate from it.
+            // Let this backend use its own health check, for example because its new release has moved the health path.
+            // A less trusted backend may not override an existing check, so a tenant cannot replace the operator's.
             Optional<HealthCheckSpec> ownCheck = offer.terms()
                     .settings()
                     .flatMap(own -> health(own.health(), protocol).check())
@@ -411,8 +412,8 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns {@code wanted}, adding a TCP connect check if it has no check and one of the application's servers was
-     * registered through the admin API (a lease). No backend process watches such a server, so nothing else would
+     * Returns the health settings {@code wanted}, with a TCP connect check added if necessary. A server that was
+     * registered through the admin API (a lease) has no backend process watching it. Without any check, nothing would
      * notice when it stops.
      */
     private HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
@@ -440,11 +441,12 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the connection settings of {@code decisive}, the offer that supplies the application's settings.
+     * Returns the application's connection settings (TLS, PROXY protocol and HSTS), which are taken from {@code
+     * decisive}.
      *
      * <p>The HSTS directive {@code includeSubDomains} forces HTTPS on subdomains, which may belong to someone else. It
-     * is therefore removed unless the announcing member may serve all subdomains of {@code hosts}. A member can never
-     * use it on the host {@code *}. A static backend can always use it.
+     * is removed if the backend may not serve every subdomain of {@code hosts}, or if one host is {@code *}. Static
+     * backends always keep it.
      */
     private ConnectionTerms terms(
             RegisteredApplication application, Offer decisive, Set<String> hosts, List<Finding> findings) {
@@ -482,7 +484,7 @@ final class ApplicationPlanner {
      * Returns the timeouts of an application. Timeouts set by a tenant are capped, because every waiting request uses
      * memory.
      *
-     * @param decisive the offer that determines the application's settings
+     * @param decisive supplies the requested timeouts, and the rights of the backend that requested them
      * @param findings receives a problem if a timeout is shortened
      */
     private EndpointTimeouts allowedTimeouts(String application, Offer decisive, List<Finding> findings) {

@@ -32,9 +32,9 @@ final class ApplicationQuota {
     static final int NAMES_PER_LIMITED_MEMBER = 500;
 
     /**
-     * Maximum number of applications that all tenants together may announce, however large the heap is. This is a
-     * quarter of the {@link ApplicationTable}. Tenants' departed applications are remembered for a while and may fill a
-     * second quarter, so half of the table always remains for the operator.
+     * Maximum number of applications that all tenants together may announce, however large the heap is. It keeps half
+     * of the {@link ApplicationTable} free for the operator: tenants can fill one quarter with running applications,
+     * and another with recently stopped ones.
      */
     static final int MAX_LIMITED_APPLICATIONS = ApplicationTable.MAX_APPLICATIONS / 4;
 
@@ -43,8 +43,8 @@ final class ApplicationQuota {
     private final long trustedBytes;
     private final Map<String, Use> used = new HashMap<>();
     /**
-     * The sources whose applications did not all fit into the shared budget, in order of rejection. Their announcements
-     * are tried again when room is freed.
+     * The backends and leases that announced more than the remaining quota could hold, in order of rejection. They are
+     * retried when quota is freed.
      */
     private final Set<String> waiting = new LinkedHashSet<>();
 
@@ -61,9 +61,10 @@ final class ApplicationQuota {
     private record Use(Claims rights, long bytes, Set<String> applications) {}
 
     /**
-     * The offers of a member that fit within the quota.
+     * The result of trimming a member's applications to its quota.
      *
-     * @param refusal why offers were rejected; empty if all were accepted
+     * @param offers the accepted applications, by name
+     * @param refusal why the others were rejected; empty if all were accepted
      */
     record Fitting(Map<String, Offer> offers, Optional<Problem> refusal) {}
 
@@ -99,20 +100,22 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns the heap budget in bytes for remembering the operator's applications after their backends have left. They
-     * may use whatever the operator's running applications leave of their quota, plus an extra tenth of that quota.
+     * Returns how many heap bytes may be spent on remembering the operator's stopped applications. This is the unused
+     * part of the operator's quota, plus a tenth of the whole quota.
      */
     long trustedLeftovers() {
         return room(Claims.UNLIMITED) + trustedBytes / 10;
     }
 
     /**
-     * Replaces a member's offers, accepting as many as fit within the quota.
+     * Accepts as many of a member's applications as fit within the quota. They replace whatever the member was charged
+     * for before.
      *
      * @param rights the rights granted by the member's join token
      * @param announced the names of the member's applications
-     * @param offers creates the offer for a name on demand, so that rejected offers are never in memory together
-     * @param before returns the member's current offer for an application, or null
+     * @param offers builds the application with a given name. It is called lazily, so that rejected applications are
+     *     never in memory together
+     * @param before returns what the member previously announced under a name, or null
      */
     Fitting fit(
             String source,
@@ -185,9 +188,9 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns a predicate that tests whether the tenant with {@code rights} has room for an application name. Each name
-     * that passes is counted, and leaves less room for the next. All tenants together may have {@link
-     * #MAX_LIMITED_APPLICATIONS} applications, and a single tenant half as many.
+     * Returns a predicate that tries to reserve a table slot for a tenant's application, given its name. It returns
+     * false if a limit has been reached. All tenants together get {@link #MAX_LIMITED_APPLICATIONS} slots, and a single
+     * tenant at most half of them.
      */
     private Predicate<String> roomInTable(Claims rights) {
         Set<String> all = applications(other -> !other.unlimited());
@@ -243,8 +246,8 @@ final class ApplicationQuota {
     }
 
     /**
-     * Drops endpoints until at most {@code count} remain and their heap cost is at most {@code bytes}. One endpoint
-     * always remains. New endpoints are dropped ahead of those that the previous offer, {@code before}, already had.
+     * Drops endpoints from {@code offer} until at most {@code count} remain and they need at most {@code bytes} of
+     * heap. One endpoint always remains. Newly added endpoints (those not in {@code before}) are dropped first.
      */
     private Offer cutEndpoints(Offer offer, int count, long bytes, @Nullable Offer before) {
         List<Offer.Entry> kept = new ArrayList<>(offer.entries());
@@ -306,7 +309,10 @@ final class ApplicationQuota {
         return used.remove(source);
     }
 
-    /** Returns the sources whose rejected offers should be retried because quota has been released. */
+    /**
+     * Returns the backends and leases to retry because their applications exceeded the quota. The list is empty unless
+     * quota has been freed since the last call.
+     */
     List<String> waitingForRoom() {
         List<String> next = freed ? List.copyOf(waiting) : List.of();
         freed = false;

@@ -73,9 +73,9 @@ public record ApplicationStatus(
 
     private RolloutStatus withStandIns(List<EndpointStatus> judged) {
         RolloutPlan plan = rollout.plan();
-        // Check whether the versions that should get the requests are all down, in which case another version may be
-        // standing in. A WAITING endpoint is idle, not down. This matters just after a promotion, when the old
-        // version's endpoints are already WAITING but this rollout plan may not show the switch yet.
+        // Detect a failover by checking whether all endpoints that should get requests are down. Do not count a WAITING
+        // endpoint as down. Just after a promotion, the proxy has already idled the old version, while this plan may
+        // still list it as active.
         boolean stopped = plan.versions().size() > 1
                 && judged.stream()
                         .filter(endpoint -> !plan.split().waits(version(endpoint)))

@@ -30,16 +30,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds all applications that are currently offered or were offered recently, by name. The table's size is limited
- * because members can announce arbitrary names. Not thread-safe.
+ * Holds all applications by name, including those whose backends have recently left. The table's size is limited
+ * because backends can announce arbitrary names. Not thread-safe.
  */
 final class ApplicationTable {
     /**
-     * Maximum number of applications, including those that are gone but still remembered. Static backends are not
+     * Maximum number of applications, including stopped ones whose routes are still reserved. Static backends are not
      * counted, because the configuration store limits them.
      *
-     * <p>At the limit, a new application evicts the one that has been gone longest. An application announced with a
-     * join token can evict only others announced with join tokens.
+     * <p>At the limit, a new application evicts the one that stopped longest ago. A tenant's application never evicts
+     * one of the operator's.
      */
     static final int MAX_APPLICATIONS = 5_000;
 
@@ -54,9 +54,9 @@ final class ApplicationTable {
      */
     private final Map<String, RegisteredApplication> leftovers = new TreeMap<>();
 
-    /** The reasons why entire applications were rejected, by source. */
+    /** Why applications were rejected outright, keyed by the backend (or lease, or configuration) that defined them. */
     private final Map<String, List<Problem>> refusals = new TreeMap<>();
-    /** Names of the applications that each source offers now. */
+    /** The application names that each backend, each lease and the configuration currently define. */
     private final Map<String, Set<String>> namesBySource = new LinkedHashMap<>();
 
     /** The last known endpoints of each backend that has left the cluster, keyed by the backend's handle. */
@@ -67,7 +67,7 @@ final class ApplicationTable {
     private RegisteredApplication.Context context;
 
     /**
-     * The endpoints of one source.
+     * The endpoint addresses of one backend or lease, across all its applications.
      *
      * @param tcp the endpoints that can be checked by connecting to them
      */
@@ -108,10 +108,7 @@ final class ApplicationTable {
         context = new RegisteredApplication.Context(claims, unreachable.keySet(), now);
     }
 
-    /**
-     * Stores the new state of an application. An application that has neither offers nor routes left is removed from
-     * the table instead.
-     */
+    /** Stores the new state of an application, or deletes it if no backend announces it and it has no routes left. */
     private void store(RegisteredApplication application) {
         String name = application.name();
         leftovers.remove(name);
@@ -151,10 +148,11 @@ final class ApplicationTable {
     }
 
     /**
-     * Decides which versions get requests, for each application whose offers have changed since the last decision.
+     * Decides which versions of each application get requests. By default, applications that have not changed since the
+     * last call are skipped.
      *
-     * @param ongoing whether to also revisit unchanged applications that have a rollout or a backend that has left the
-     *     cluster
+     * @param ongoing true to also process unchanged applications if they have a rollout, or if one of their backends
+     *     has left the cluster
      */
     void planVersions(Rollouts rollouts, boolean ongoing, boolean settled, Instant now) {
         Set<String> versioned = rollouts.applications();
@@ -167,8 +165,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Records who competes for the routes of each application that has protective filters, such as a password. These
-     * competitors are then barred from taking over, so that an outage of the application cannot remove its protection.
+     * Keeps an outage from removing an application's protective filters, such as a password. Finds the applications and
+     * endpoints that would take over its routes without those filters, and excludes them in advance.
      */
     void followRivals(Instant now) {
         closed.followRivals(applications, now);
@@ -183,12 +181,14 @@ final class ApplicationTable {
         return validator;
     }
 
-    /** Sets the rules against which offers are validated. The caller must submit the affected offers again. */
+    /**
+     * Sets the rules for which domains and ports backends may use. The caller must then resubmit the affected
+     * applications, because they are not revalidated automatically.
+     */
     void setRules(ClaimPolicy policy, TokenDomains tokens) {
         validator = new OfferValidator(policy, tokens);
-        // ClosedPaths gets a validator that ignores which token a domain belongs to. Otherwise, issuing a more specific
-        // token for a host would take that host from its previous owner, and so unblock the paths that are blocked on
-        // that owner's behalf.
+        // Ignore other tenants' tokens when deciding which paths to block. Suppose a tenant with *.example.com has a
+        // blocked path on shop.example.com. Issuing someone a token for shop.example.com must not unblock that path.
         closed.setValidator(new OfferValidator(policy, TokenDomains.NONE));
     }
 
@@ -206,8 +206,9 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns whether the named application is down until {@code scrimp remove} discards its old filters; see {@link
-     * RegisteredApplication#waitsForRemoval}. Returns false for an unknown name.
+     * Returns whether the named application needs {@code scrimp remove} to come back up, because none of its remaining
+     * endpoints has the filters that used to protect it. Returns false for an unknown name. See {@link
+     * RegisteredApplication#waitsForRemoval}.
      */
     boolean waitsForRemoval(String name) {
         RegisteredApplication application = applications.get(name);
@@ -219,19 +220,25 @@ final class ApplicationTable {
         return Collections.unmodifiableMap(applications);
     }
 
-    /** Returns a source's offer for an application, or null if there is none. */
+    /**
+     * Returns the endpoints, routes and settings that {@code source} has announced for the application {@code name}, or
+     * null if there are none.
+     */
     @Nullable
     Offer offer(String source, String name) {
         RegisteredApplication application = applications.get(name);
         return application == null ? null : application.offer(source);
     }
 
-    /** Returns the names of the applications that a source currently offers. */
+    /** Returns the names of the applications that {@code source} (usually a backend) currently announces. */
     Set<String> names(String source) {
         return namesBySource.getOrDefault(source, Set.of());
     }
 
-    /** Returns the endpoints that a source offers or, if it is away, offered when it left. */
+    /**
+     * Returns the endpoint addresses of the backend or lease {@code source}. For a backend that has left the cluster,
+     * these are its last known addresses.
+     */
     Endpoints endpoints(String source) {
         Endpoints endpoints = new Endpoints(new HashSet<>(), new HashSet<>());
         for (String name : names(source)) {
@@ -244,14 +251,17 @@ final class ApplicationTable {
         return lastEndpoints.getOrDefault(source, endpoints);
     }
 
-    /** Returns the reasons why entire applications were rejected, by source. */
+    /**
+     * Returns why applications were rejected outright, keyed by the backend (or lease, or configuration) that defined
+     * them.
+     */
     Map<String, List<Problem>> refusals() {
         return Collections.unmodifiableMap(refusals);
     }
 
     /**
-     * Records why part of a source's announcement was rejected. The reason is kept until the source's offers are
-     * replaced.
+     * Records why some applications of the backend or lease {@code source} were rejected. The reason is kept until its
+     * applications are next updated.
      */
     void refuse(String source, Problem reason) {
         refusals.merge(
@@ -279,8 +289,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns the last offers of backends that have left the cluster, where no other backend has fully taken over the
-     * application yet.
+     * Returns the last announcements of backends that have left the cluster, for the applications that have no
+     * replacement backend yet.
      */
     private Stream<Offer> neededRetained() {
         return leftovers.values().stream().flatMap(application -> application.retained().needed().stream());
@@ -326,10 +336,11 @@ final class ApplicationTable {
     }
 
     /**
-     * Removes all of a source's offers, including those that were kept after it left the cluster.
+     * Removes the backend or lease {@code source} from all applications, even if its endpoints were only being kept as
+     * a fallback.
      *
-     * @param onPurpose whether the removal is deliberate. If so, an application that loses its last offer releases its
-     *     routes at once, instead of keeping them for a while
+     * @param onPurpose true for a deliberate removal. An application with no other backend then releases its routes at
+     *     once, instead of reserving them for a while
      */
     void remove(String source, boolean onPurpose) {
         quota.remove(source);
@@ -339,7 +350,10 @@ final class ApplicationTable {
         limitRemembered();
     }
 
-    /** Drops the offer for application {@code name} that was kept when the backend {@code source} left the cluster. */
+    /**
+     * Stops using the backend {@code source}, which has left the cluster, as a fallback for the application {@code
+     * name}.
+     */
     void removeRetained(String source, String name) {
         change(name, application -> application.withoutRetained(source, context));
     }
@@ -351,14 +365,17 @@ final class ApplicationTable {
                 .toList();
     }
 
-    /** Removes an application immediately if no source offers it. */
+    /**
+     * Forgets an application that has no backends left, without waiting for its reserved routes to expire. Does nothing
+     * if it still has a backend.
+     */
     void forgetIfOnlyRemembered(String name) {
         change(
                 name,
                 application -> application.isOnlyRemembered() ? application.withoutRemembered(context) : application);
     }
 
-    /** Returns the endpoints currently offered by all sources. */
+    /** Returns the endpoint addresses of all current members, leases and static backends. */
     Set<InetSocketAddress> allEndpoints() {
         return namesBySource.keySet().stream()
                 .flatMap(source -> endpoints(source).all().stream())
@@ -366,11 +383,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Registers the tenants' applications again after a change that may rename them, for example from {@code
-     * blog@example.com} to {@code blog}. An application that disappears normally keeps its routes for a while, but an
-     * old name releases them at once.
+     * Registers all applications again after a change that may rename some, for example from {@code blog@example.com}
+     * to {@code blog}. The old names release their routes at once, so that the new names can take them.
      *
-     * @param replaceAll submits the offers of all sources again, including backends that have left the cluster
+     * @param replaceAll resubmits every announcement, including those of backends that have left the cluster
      */
     void rename(Runnable replaceAll) {
         List<String> served = namesOf(RegisteredApplication::hasOffers);
@@ -386,11 +402,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Adds or replaces offers of a source.
+     * Updates the applications of {@code source}, which is a backend, a lease or the configuration.
      *
-     * @param mayBeGone the applications to check for withdrawal. If one of them is missing from {@code offers}, the
-     *     source no longer offers it
-     * @param removed tests whether an application was removed on purpose, in which case its routes are not remembered
+     * @param mayBeGone names of applications to remove from {@code source} unless they are in {@code offers}
+     * @param removed tests whether an application was deleted on purpose, in which case its routes do not stay reserved
      */
     void replace(String source, Set<String> mayBeGone, Map<String, Offer> offers, Predicate<String> removed) {
         refusals.remove(source);
@@ -468,7 +483,7 @@ final class ApplicationTable {
     }
 
     /**
-     * Removes applications that have had no offer for {@code rememberFor}.
+     * Forgets applications that have had no backend for {@code rememberFor}.
      *
      * @return whether anything changed
      */

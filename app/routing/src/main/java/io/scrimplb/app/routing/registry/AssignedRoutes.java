@@ -16,7 +16,7 @@ record AssignedRoutes(
         Map<String, List<Route>> connections,
         Map<String, RouteList> byApplication) {
 
-    /** All inputs of a route assignment. */
+    /** The inputs from which the routes were assigned. As long as they are unchanged, the assignment is reused. */
     record Basis(
             long claims,
             RegistryPolicy.Forwarding forwarding,

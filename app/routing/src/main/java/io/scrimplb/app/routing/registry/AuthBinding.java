@@ -43,7 +43,11 @@ final class AuthBinding {
 
     private final List<Finding> findings;
 
-    /** The users of a password filter, and the owner that configured the filter. */
+    /**
+     * The user names in a password filter.
+     *
+     * @param owner the tenant that configured the filter, or empty for the operator
+     */
     private record Passwords(String owner, Set<String> users) {}
 
     /** The password filters that apply to each host. */
@@ -242,8 +246,9 @@ final class AuthBinding {
     }
 
     /**
-     * Returns the users whose passwords must be withheld from an application. A browser sends a password to every path
-     * on the host, including paths that belong to another owner.
+     * Returns the users whose passwords must be stripped from requests to the application {@code name}. A browser sends
+     * a password to every path on a host, so a tenant at {@code /blog} would otherwise see the password for someone
+     * else's {@code /admin}.
      */
     private Set<String> foreignUsers(String name, Set<String> tenants) {
         if (tenants.isEmpty() || passwords.isEmpty()) {

@@ -82,8 +82,8 @@ final class CertificateQuota {
     }
 
     /**
-     * Returns when to retry the host names that exceeded the quota, which is when the next unused name stops counting.
-     * Returns empty if no name was rejected or all counted names are still in use.
+     * Returns when quota will next be freed, so that rejected host names can be retried. Returns empty if nothing was
+     * rejected, or if every name in the quota is still in use.
      */
     Optional<Uptime> deadline() {
         return !refused

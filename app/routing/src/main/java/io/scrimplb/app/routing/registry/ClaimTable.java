@@ -88,8 +88,8 @@ final class ClaimTable {
     }
 
     /**
-     * Replaces the routes that an application requests. The oldest request for a route wins, so paths that the
-     * application already requested keep their original age.
+     * Replaces the routes that {@code application} requests. Routes are first come, first served, so a path that it has
+     * requested before keeps its position in the queue.
      *
      * @param before the requests passed as {@code after} in the previous call
      */
@@ -107,8 +107,7 @@ final class ClaimTable {
     }
 
     /**
-     * Resolves conflicts among one backend's applications in favour of those defined in files. They take any contested
-     * path, host or port from the applications defined by container labels.
+     * Lets a backend's application files win over its containers when both request the same path, host or port.
      *
      * @param ofContainers the hosts that the backend's containers request
      */
@@ -127,12 +126,11 @@ final class ClaimTable {
     }
 
     /**
-     * Where an application file and a container of the same owner request the same path on {@code host}, lets the file
-     * win.
+     * Gives applications defined in files priority over containers that request the same path on {@code host}. Both
+     * must belong to the same tenant, or both to the operator.
      *
-     * <p>The requests for a path form a queue, and the files move directly ahead of the container, keeping their
-     * relative order. Moving the container back instead could hand the path to a third application that is queued
-     * between them.
+     * <p>Applications queue for a path, and each file moves directly ahead of the container. Moving the container back
+     * instead could hand the path to a third application queued between them.
      */
     private void moveFilesForward(String host, FilePriority priority) {
         for (RouteClaim claim : at(host)) {
@@ -154,7 +152,8 @@ final class ClaimTable {
     }
 
     /**
-     * Moves the given paths of a claim to a new position in the priority order. The claim's other paths do not move.
+     * Gives some of an application's {@code paths} on {@code host} the priority {@code position}. The other paths in
+     * {@code claim} keep their priority.
      */
     private void move(String host, RouteClaim claim, List<String> paths, Claimant position) {
         unshare();
@@ -188,10 +187,10 @@ final class ClaimTable {
     }
 
     /**
-     * Applies a change of one application's requested routes, host by host.
+     * Updates the table, host by host, when one application changes its routes.
      *
-     * <p>To save memory, hosts that end up with equal claims share one list. These lists are cached by the identity of
-     * the list that they replace, because repeatedly hashing lists with thousands of entries would take seconds.
+     * <p>Many hosts end up with equal lists of routes, so they share one cached list to save memory. The cache compares
+     * keys by identity, because repeatedly hashing lists with thousands of elements would take seconds.
      */
     private final class Change {
         private final String application;
@@ -259,8 +258,10 @@ final class ClaimTable {
         }
 
         /**
-         * Builds the application's new claims on {@code host}, highest priority first. A path that is already among its
-         * current claims, {@code own}, keeps its age, because the oldest claim on a path wins.
+         * Returns the routes that the application now requests on {@code host}, highest priority first.
+         *
+         * @param own the routes that it requested there before. These keep their position in the queue, because routes
+         *     are first come, first served
          */
         private List<RouteClaim> claimsAt(String host, List<RouteClaim> own) {
             List<RouteClaim> created = new ArrayList<>();
@@ -284,7 +285,10 @@ final class ClaimTable {
             return created;
         }
 
-        /** Adds paths to the claimant's existing claim, or creates a new claim. */
+        /**
+         * Adds {@code paths} to {@code created}. If an element has the same port, kind and claimant, the paths are
+         * merged into it.
+         */
         private void add(List<RouteClaim> created, RouteSet routes, Claimant claimant, List<String> paths) {
             if (paths.isEmpty()) {
                 return;

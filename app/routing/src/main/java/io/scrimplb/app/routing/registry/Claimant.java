@@ -4,15 +4,15 @@ import io.scrimplb.membership.Claims;
 import java.util.Comparator;
 
 /**
- * An application that claims routes, together with its priority. If several claim the same route, the one that sorts
- * first wins. Claimants sort by rank, then oldest first.
+ * An application's position in the queue for a route. The application that sorts first gets the route. Rank is compared
+ * first, and within a rank the earliest request wins.
  *
- * <p>A claimant can be promoted to sort directly ahead of another one. It then takes over that claimant's sequence
- * number.
+ * <p>An application can be <em>promoted</em> to just ahead of another, whose sequence number it then adopts. This is
+ * how application files overtake containers.
  *
- * @param sequence a counter that orders claims by age; lower is older
- * @param rights what the join token of the application's members allows; unlimited for the operator's machines
- * @param promotedFrom the original sequence number of a promoted claimant; otherwise 0
+ * @param sequence a counter that says when the route was requested; lower is earlier
+ * @param rights what the join token of the application's backends allows; unlimited for the operator's machines
+ * @param promotedFrom the sequence number before the promotion, or 0 if there was none
  */
 record Claimant(Rank rank, long sequence, String application, Claims rights, long promotedFrom)
         implements Comparable<Claimant> {
@@ -21,7 +21,7 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
             .thenComparingLong(Claimant::promotedFrom)
             .thenComparing(Claimant::application);
 
-    /** The origin of a claim, from highest to lowest priority. A higher rank wins even against an older claim. */
+    /** Who is requesting a route, from highest to lowest priority. A higher rank wins no matter who asked first. */
     enum Rank {
         /** The load balancer's own configuration file. */
         STATIC,
@@ -33,8 +33,8 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
          */
         TRUSTED_REMEMBERED,
         /**
-         * The rank of a placeholder that blocks the routes of an operator's application while that application does not
-         * serve them; see {@link ClosedPaths}. It never expires.
+         * A placeholder that keeps the routes of an operator's application blocked while the application is gone. It
+         * never expires. See {@link ClosedPaths}.
          */
         TRUSTED_CLOSED,
         /** A tenant's application. */
@@ -45,8 +45,8 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
          */
         LIMITED_REMEMBERED,
         /**
-         * The rank of a placeholder that blocks the routes of a tenant's application while that application does not
-         * serve them; see {@link ClosedPaths}.
+         * A placeholder that keeps the routes of a tenant's application blocked while the application is gone. See
+         * {@link ClosedPaths}.
          */
         LIMITED_CLOSED;
 
@@ -64,8 +64,8 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
         }
 
         /**
-         * Returns whether a route claim keeps its age when it changes from this rank to {@code other}. Age matters
-         * because the oldest claim within a rank wins the route.
+         * Returns whether an application keeps its seniority for a route when its rank changes to {@code other}. If
+         * not, it is treated as having just requested the route.
          */
         boolean isLike(Rank other) {
             return this == other || (limited() && other.limited() && !closed() && !other.closed());

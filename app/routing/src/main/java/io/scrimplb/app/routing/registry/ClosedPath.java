@@ -14,29 +14,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the routes of a protected application, so that they answer 503 whenever the application does not serve them;
- * see {@link ClosedPaths}. Load balancers save and exchange these entries, and the entry with the later timestamp wins.
- * Immutable.
+ * The routes to block when an application with protective filters, such as a password, is gone. They then answer 503
+ * instead of reaching another application; see {@link ClosedPaths}. Load balancers save and exchange these records, and
+ * the later timestamp wins. Immutable.
  *
  * @param name the name of the application, as in {@link ApplicationNames}
- * @param rights the rights of the application's owner
- * @param places the routes; empty once they have been reopened. An empty entry is kept as a tombstone, so that an older
- *     copy cannot close the routes again
- * @param stampMillis when the entry was written, in milliseconds since 1970
- * @param removed whether the entry was written by {@code scrimp remove}
- * @param rivals other definitions that compete for the routes; cleared once the routes have been reopened
+ * @param rights identifies the tenant or operator that runs the application
+ * @param places the routes to block. After they are unblocked, the record stays as an empty tombstone, so that a stale
+ *     copy cannot block them again
+ * @param stampMillis when the record was written, in milliseconds since 1970
+ * @param removed whether the record was written by {@code scrimp remove}
+ * @param rivals the applications and endpoints that must not take over the routes; empty in a tombstone
  */
 public record ClosedPath(
         String name, Claims rights, List<Place> places, long stampMillis, boolean removed, Rivals rivals) {
     /**
-     * How many characters of text count as one route. The storage limits are expressed in routes, so long names,
-     * domains, paths and rights are charged as extra routes.
+     * Converts text length to routes, the unit of the storage limits. A record is charged one extra route for every
+     * this many characters in its names, domains, paths and rights.
      */
     private static final int CHARS_PER_ROUTE = 100;
 
     /**
-     * A domain that cannot be parsed counts as this many domains toward the storage limits. It is so expensive because
-     * we cannot tell which site was meant, and must block the paths on all of the owner's sites.
+     * How many domains an unparseable domain is charged as in the storage limits. We cannot tell which site was meant,
+     * so its paths must be blocked on every site of that tenant or operator.
      */
     private static final int DOMAINS_IF_UNKNOWN = 50;
 
@@ -54,17 +54,16 @@ public record ClosedPath(
     }
 
     /**
-     * The routes of an application as written in its definition.
+     * The port, domains and paths of an application, before any validation.
      *
-     * <p>Each load balancer derives the routes to block from this, using its current policy and the owner's rights.
-     * Blocking therefore still works after the default port changes, and an owner can block only routes that it may
-     * serve.
+     * <p>Each load balancer works out the routes to block from these values and its current policy. Blocking therefore
+     * still works after the default port changes, and a tenant can block only routes that its token allows.
      *
      * @param protocol every HTTP protocol is stored as {@code HTTP}. Routes of {@code tcp} and {@code udp} applications
      *     are never blocked
      * @param listenPort null for the default port
      * @param domains empty for any host
-     * @param permitted whether the routes belong to a static backend, which needs no permission to use them
+     * @param permitted true for a static backend, which may use any port and domain
      */
     public record Place(
             @JsonProperty("tls") ApplicationProtocol protocol,
@@ -76,18 +75,17 @@ public record ClosedPath(
             @JsonProperty(required = true) List<String> paths,
             @JsonProperty("static") boolean permitted) {
         /**
-         * A placeholder with no routes to block. It is used for a container whose requests could never fall through to
-         * another application. Such a container still needs a {@code ClosedPath}, because that is where its protective
-         * filters are remembered.
+         * A placeholder that blocks no routes. Some containers, such as raw TCP services, have no routes to block, but
+         * still need a {@code ClosedPath} to remember their protective filters.
          */
         static final Place NOWHERE = new Place(ApplicationProtocol.HTTP, null, List.of(), List.of(), false);
 
         public Place {
             protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
             domains = domains.stream().sorted().toList();
-            // Block the path "/" only if a specific domain is known. With no domain, there is no broader route for
-            // requests to fall through to. With an unparseable domain, blocking "/" would take down all of the owner's
-            // sites.
+            // Do not block "/" unless a specific domain is known. Without domains, the application is the catch-all, so
+            // its requests cannot fall through to another. With an unparseable domain, blocking "/" would take down
+            // every site of this tenant or operator.
             boolean anyHost = domains.stream().allMatch(Application.UNKNOWN_DOMAIN::equals);
             paths = paths.stream()
                     .filter(path -> !(anyHost && path.equals("/")))
@@ -113,8 +111,8 @@ public record ClosedPath(
         }
 
         /**
-         * Returns whether one of the domains could not be parsed. The intended site is then unknown, so these paths
-         * (except {@code /}) are blocked on all sites of the application's owner.
+         * Returns whether one of the domains could not be parsed. We then cannot tell which site was meant, so the
+         * paths (except {@code /}) are blocked on every site of the same tenant or operator.
          */
         boolean hasUnknownDomain() {
             return domains.contains(Application.UNKNOWN_DOMAIN);
@@ -139,8 +137,8 @@ public record ClosedPath(
     }
 
     /**
-     * Returns how many routes this entry counts as in the storage limits of {@link ClosedPaths}. Each combination of
-     * domain and path counts as one route, and long texts add more. The result is at least 1.
+     * Returns the size of this record for the storage limits in {@link ClosedPaths}. Each combination of domain and
+     * path counts as 1, and long texts add more. The result is at least 1.
      */
     int routes() {
         int routes = 0;

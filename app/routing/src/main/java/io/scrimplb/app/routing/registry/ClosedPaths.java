@@ -29,32 +29,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Blocks ("closes") the routes of a protected application that has disappeared, or of an application whose definition
- * cannot be read. Requests get 503 instead of falling through to another application. For example, requests for a
- * password-protected {@code /admin} must not reach the unprotected application at {@code /}. Not thread-safe.
+ * Keeps requests from bypassing an application's protective filters when the application disappears. For example, if a
+ * password-protected {@code /admin} stops, its requests must not fall through to the unprotected application at {@code
+ * /}. Its routes are blocked ("closed") instead, and answer 503. An application with an unreadable definition is
+ * treated the same way, because it may have such filters. Not thread-safe.
  *
- * <p>As soon as such a definition is seen, its routes are recorded in an <em>entry</em> (a {@link ClosedPath}). The
- * entry claims the routes in the {@link ClaimTable} with its owner's lowest priority, so it takes effect only when the
- * application stops serving them.
+ * <p>The routes are recorded in a {@link ClosedPath} as soon as the application is announced. That record reserves them
+ * in the {@link ClaimTable} at a low priority, so it takes effect only when the application is gone.
  *
- * <p>Only the owner can reopen the routes, with a new definition or with {@code scrimp remove}. A definition that was
- * already waiting for the routes does not count as new; see {@link Rivals}.
+ * <p>The application's owner (a tenant or the operator) unblocks the routes by deploying a replacement or running
+ * {@code scrimp remove}. An application that was already competing for them is not a replacement; see {@link Rivals}.
  *
- * <p>A <em>source</em> is anything that offers applications, such as a backend or a static backend in the
- * configuration.
+ * <p>A <em>source</em> in this class is a backend, a lease or a static backend.
  */
 final class ClosedPaths {
     /**
-     * Maximum number of the operator's routes that can be recorded for blocking, as counted by {@link
-     * ClosedPath#routes}. At the limit, new routes are not recorded. Old ones are never dropped to make room, because
-     * that would unblock them. The two tenant limits below work the same way.
+     * Maximum number of routes stored for the operator's applications, as counted by {@link ClosedPath#routes}. Routes
+     * beyond the limit are not blocked when their application stops. Stored routes are never evicted, because that
+     * would unblock them. The two tenant limits below work the same way.
      */
     static final int MAX_ROUTES_OF_OPERATOR = 5_000;
 
-    /** Maximum number of routes that can be recorded for blocking, per tenant. */
+    /** Maximum number of routes stored for one tenant. */
     static final int MAX_ROUTES_PER_TENANT = 500;
 
-    /** Maximum number of routes that can be recorded for blocking, for all tenants together. */
+    /** Maximum number of routes stored for all tenants together. */
     static final int MAX_ROUTES_OF_TENANTS = 5_000;
 
     /**
@@ -67,9 +66,9 @@ final class ClosedPaths {
     static final int MAX_REOPENED = 2_000;
 
     /**
-     * Maximum number of departed containers, per owner, that are remembered only for their protective filters. Their
-     * entries block no routes, so users never see or remove them. Without this limit, they would pile up until no other
-     * entry fits.
+     * Maximum number of vanished containers whose filters are remembered, per tenant and for the operator. It applies
+     * only to containers that leave no blocked routes behind. Users never see those records, so without a limit they
+     * would pile up and fill the storage.
      */
     private static final int MAX_GONE_CONTAINERS = 50;
 
@@ -86,13 +85,13 @@ final class ClosedPaths {
     private static final int MAX_REPORTED = 20;
 
     /**
-     * The facts about one endpoint's definition that decide whether its routes are blocked when the application stops
-     * serving them.
+     * What this class needs to know about one announced endpoint.
      *
-     * @param rights the rights of the application's owner
-     * @param closes whether the routes need blocking, because the definition has protective filters or cannot be read
-     * @param readable false if only the routes of the definition are known
-     * @param accepted whether the definition was accepted in full. Only then does it replace earlier definitions
+     * @param rights identifies the tenant or operator that runs the application
+     * @param closes whether to block the routes when the application stops. True if it has protective filters or an
+     *     unreadable definition
+     * @param readable false if nothing but the routes could be parsed
+     * @param accepted whether the load balancer accepted the whole definition. Only then can it unblock earlier routes
      * @param ofContainer whether the definition comes from the labels of a container
      */
     record Definition(
@@ -117,8 +116,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Identifies an entry by application name and owner. The owner, which is the operator or a tenant, is represented
-     * by its rights.
+     * Identifies an application by its name and by who runs it.
+     *
+     * @param rights the token rights of the tenant, or unlimited rights for the operator
      */
     record Key(String name, Claims rights) {
         Key(Claimant claimant) {
@@ -131,9 +131,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Routes that a source currently defines, and that must be blocked whenever the application does not serve them.
+     * The routes of a currently announced application that must be blocked if it stops.
      *
-     * @param readable false if only the routes of the definition could be parsed
+     * @param readable false if nothing but the routes could be parsed
      */
     private record Offered(Key key, Place place, boolean readable) {}
 
@@ -142,22 +142,26 @@ final class ClosedPaths {
     private final ClaimTable claims;
 
     /**
-     * The routes recorded for blocking, by application name. If several owners use the same name, each has its own
-     * element in the list. The lists are immutable.
+     * The routes to block when an application is gone, by application name. Each immutable list has one element per
+     * tenant (or operator) that uses the name.
      */
     private final Map<String, List<ClosedPath>> entries = new TreeMap<>();
 
-    /** The routes that this class has reserved in the claim table in order to block them, by application name. */
+    /**
+     * The low-priority placeholder routes that this class has added to {@code claims}, by application name. They answer
+     * 503 once the application is gone.
+     */
     private final Map<String, List<RouteClaim.Request>> requests = new HashMap<>();
 
     /**
-     * The names of the applications whose definition has an unparseable domain. Their paths are closed on all of the
-     * owner's sites, so the closed routes must be recomputed when those sites change.
+     * The names of applications with an unparseable domain. Their paths are blocked on every site of the same tenant or
+     * operator, so they must be revisited whenever sites come or go.
      */
     private final Set<String> withUnknownDomain = new TreeSet<>();
 
     /**
-     * The definitions that have protective filters or cannot be read, keyed by the source that currently provides them.
+     * The currently announced applications that have protective filters or an unreadable definition, keyed by backend
+     * or lease.
      */
     private final Map<String, Set<Offered>> offered = new HashMap<>();
 
@@ -171,7 +175,7 @@ final class ClosedPaths {
         this.claims = claims;
     }
 
-    /** Copies the entries of the previous plan. Later changes do not affect the original. */
+    /** Creates an independent copy of {@code original}, for use in the next routing plan. */
     ClosedPaths(ClosedPaths original, ClaimTable claims) {
         this(claims, original.validator);
         revision = original.revision;
@@ -201,16 +205,17 @@ final class ClosedPaths {
     }
 
     /**
-     * Replaces the application definitions of {@code source}. The routes of definitions that have protective filters or
-     * cannot be read are recorded for blocking. Routes that the new definitions supersede are unblocked.
+     * Processes the current applications of {@code source}, such as a backend. If an application has protective filters
+     * or an unreadable definition, its routes are stored so that they can be blocked later. If it replaces an earlier
+     * application, that application's routes are unblocked.
      */
     void define(String source, List<Definition> definitions, Instant now) {
         Set<Offered> own = new LinkedHashSet<>();
         for (Definition definition : definitions) {
             if (definition.needsEntry()) {
-                // A source can send an application twice: a definition that has become unreadable, and the last valid
-                // one, which it keeps serving. If both have the same routes, those routes are still served, so treat
-                // them as readable.
+                // When an edit makes a definition unreadable, the backend keeps serving the last valid one and
+                // announces both. If their routes are the same, treat the definition as readable, because those routes
+                // still work.
                 boolean readable = definition.readable()
                         || definitions.stream()
                                 .anyMatch(other -> other.readable()
@@ -232,8 +237,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Forgets the filters of the oldest departed containers of {@code owner}, keeping the newest {@link
-     * #MAX_GONE_CONTAINERS}. Entries that block routes are not affected.
+     * Limits how many vanished containers are remembered for the tenant or operator {@code owner}. All but the newest
+     * {@link #MAX_GONE_CONTAINERS} are forgotten. Containers that left blocked routes behind are exempt.
      */
     private void forgetGoneContainers(Claims owner, Instant now) {
         Set<Key> present = allOffered().stream().map(Offered::key).collect(Collectors.toSet());
@@ -248,15 +253,15 @@ final class ClosedPaths {
     }
 
     /**
-     * Unblocks the routes that a newly accepted definition supersedes, unless some source still defines them. These
-     * are:
+     * Unblocks old routes now that {@code definition} has been deployed in their place. This affects:
      *
      * <ul>
-     * <li>the application's own earlier routes
-     * <li>routes of the owner's other applications that the new definition covers
+     * <li>routes that the same application used before
+     * <li>routes that it takes over from other applications of the same tenant or operator
      * </ul>
      *
-     * <p>Also cancels an earlier {@code scrimp remove} of the application.
+     * <p>Routes that a backend still announces are kept. If the application was flagged as deleted by {@code scrimp
+     * remove}, that flag is cleared.
      */
     private void reopenReplaced(Definition definition, Instant now) {
         if (isRemoved(definition.key())) {
@@ -287,9 +292,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Records which applications and endpoints currently compete for the routes of each application with protective
-     * filters. These {@link Rivals} must be known in advance, so that they cannot take over the routes when that
-     * application stops.
+     * Records who must not take over when an application with protective filters stops. These {@link Rivals} are the
+     * applications and endpoints that already compete for its routes. They must be recorded now, because later they
+     * would look like a deliberate replacement.
      */
     void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
         withUnknownDomain.forEach(this::claim);
@@ -308,33 +313,31 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns {@code known}, updated with the competitors that use the application's own name. These are offers with
-     * different filters or from a different owner, which must not take over when the application's current endpoints
-     * stop.
+     * Returns the exclusion list {@code known}, updated from the current endpoints of {@code application}. An endpoint
+     * can be excluded for having conflicting filters, or for belonging to another tenant.
      */
     private Rivals withOffers(Rivals known, Key key, RegisteredApplication application) {
         Rivals rivals = application.withoutSettled(known);
         for (Offer offer : application.offers()) {
             if (!offer.rights().equals(key.rights()) && rivals.isWaiting(key.name())) {
-                // Record that this offer comes from someone other than the application's owner. Otherwise its filters
-                // would take over while the owner is offline, and the returning owner would be rejected for having
-                // different filters.
+                // Exclude this backend, because it belongs to another tenant. Otherwise, its filters would take effect
+                // while the original tenant is offline. The original tenant would then be rejected on its return for
+                // having different filters.
                 rivals = rivals.withForeign(offer);
             }
         }
         Offer decisive =
                 application.mayHaveRivals() ? application.decisiveOffer().orElse(null) : null;
-        // Remember which filters protect the application now, and exclude the endpoints that conflict with them. Skip
-        // this if the filters come from an outdated container. That can happen when another load balancer has just told
-        // us about a newer container.
+        // Remember the application's current filters, and exclude endpoints whose filters differ. Skip this if our
+        // filters come from an outdated container, which happens when a peer has just told us about a newer one.
         return decisive != null && rivals.newerThan(decisive).isEmpty() && isProtected(application.name(), decisive)
                 ? application.withLeftOut(application.withContainersInForce(rivals, decisive), decisive)
                 : rivals;
     }
 
     private boolean isProtected(String name, Offer offer) {
-        // Check this offer's own settings as well as its name. A source can have several definitions with the same
-        // name, and only some of them may have protective filters.
+        // Matching the name is not enough, so check the settings too. A backend can run several containers under one
+        // application name, and only some may have protective filters.
         return offered
                         .getOrDefault(offer.isStatic() ? Source.Configuration.handleOf(name) : offer.source(), Set.of())
                         .stream()
@@ -342,7 +345,10 @@ final class ClosedPaths {
                 && validator.isProtected(name, offer.terms().written());
     }
 
-    /** Groups the claimants of a host by port and path, keeping each group in order of priority. */
+    /**
+     * Returns one list for each port and path in {@code onHost}. The list holds the applications that request that
+     * route, highest priority first.
+     */
     private static Collection<List<Claimant>> byRoute(List<RouteClaim> onHost) {
         Map<PortPath, List<Claimant>> claimants = new HashMap<>();
         for (RouteClaim claim : onHost) {
@@ -355,13 +361,12 @@ final class ClosedPaths {
     }
 
     /**
-     * Finds the applications that must not inherit one route when the application that protects it with filters stops,
-     * and adds them to {@code found}. An application of the same owner that also has protective filters is a valid
-     * replacement, and is not added.
+     * Works out which applications must not take over a route that another application protects with filters. A
+     * competitor is exempt if it has protective filters too and belongs to the same tenant or operator.
      *
      * @param inOrder the applications that request the route, highest priority first
-     * @param present the entries whose application some source currently defines
-     * @param found the competitors recorded for each entry so far
+     * @param present the applications with protective filters that are currently announced
+     * @param found the competitors of each such application; updated by this method
      */
     private void addClaimants(List<Claimant> inOrder, Set<Key> present, Map<Key, Rivals> found) {
         for (Claimant closed :
@@ -376,9 +381,8 @@ final class ClosedPaths {
                         || (isProtected && !(foreign && other.rank().closed()))) {
                     continue;
                 }
-                // Decide whether to bar the other application from taking over this route. If both applications have
-                // protective filters, the one that requested the route later is barred, and stays barred after the
-                // earlier one has gone.
+                // Decide whether 'other' must be kept from taking over this route. If both applications have protective
+                // filters, the first to request the route keeps it, even after it has stopped.
                 boolean waits = isProtected
                         ? closed.compareTo(other) < 0 && !shareProtection(closed, other, inOrder)
                         : behind || (foreign && !present.contains(key));
@@ -392,9 +396,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns whether {@code one} and {@code other} are two tenants that run the same application behind the same
-     * filters, so that either may take over from the other. The filters are known to match if both tenants are serving
-     * the application now, or if the operator has set them.
+     * Returns whether the tenants {@code one} and {@code other} run the same application with the same filters, so that
+     * either may take over from the other. The filters must be the same if both tenants get requests now, or if the
+     * operator configured them.
      */
     private boolean shareProtection(Claimant one, Claimant other, List<Claimant> all) {
         List<Key> serving = all.stream()
@@ -407,8 +411,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Stores {@code rivals} as the competitors for the routes of the application that {@code key} identifies. Returns
-     * the updated entry, or empty if nothing was changed.
+     * Stores which competitors must not take over the routes of the application {@code key}. Returns the updated
+     * record, or empty if nothing changed.
      */
     private Optional<ClosedPath> setRivals(Key key, Rivals rivals, Instant now) {
         Optional<ClosedPath> next = find(key)
@@ -419,8 +423,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the definitions that compete for an application's routes, collected from all entries with the
-     * application's name.
+     * Returns the applications and endpoints that must not take over from the application {@code name}. If several
+     * tenants use that name, their lists are merged.
      */
     Rivals rivals(String name) {
         List<ClosedPath> named = entries.get(name);
@@ -430,16 +434,16 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns which applications are barred from which routes. Each key names an application that competes for routes
-     * that other applications protect with filters. The value identifies those other applications.
+     * Maps the name of an application to the applications whose routes it must not take over. For example, if {@code
+     * blog} competes for the password-protected route of {@code admin}, the result maps {@code blog} to {@code admin}.
      */
     Map<String, Set<Key>> obstacles() {
         Map<String, Set<Key>> obstacles = new HashMap<>();
         for (ClosedPath entry : all()) {
             for (String rival : entry.rivals().waitingApplications()) {
-                // A competitor is normally barred from this entry's routes. Let it pass if it has the same owner and
-                // protective filters of its own, because it is then a valid replacement. Also let it pass if each
-                // application bars the other, which happens when load balancers disagree about which tenant came first.
+                // Let the competitor take over in two cases. First, it has protective filters too and belongs to the
+                // same tenant or operator. Second, the two applications exclude each other, which happens when load
+                // balancers disagree about who came first.
                 boolean passes = entries.getOrDefault(rival, List.of()).stream()
                         .filter(own -> !own.equals(entry) && !own.places().isEmpty())
                         .anyMatch(own -> own.rights().equals(entry.rights())
@@ -463,8 +467,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Notes that {@code source} no longer defines any application. The routes recorded for its applications are kept,
-     * because this is when they need blocking.
+     * Records that the backend or lease {@code source} no longer announces any applications. Their routes stay stored,
+     * because they may now have to be blocked.
      */
     void withdraw(String source) {
         setOffered(source, Set.of());
@@ -478,8 +482,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the sources that currently define the application {@code key} with the routes in {@code place}, whether
-     * or not the rest of their definition is readable.
+     * Returns the backends and leases that currently announce the application {@code key} with the routes {@code
+     * place}. Unreadable definitions count too.
      */
     private Stream<String> sources(Key key, Place place) {
         return Stream.concat(sources(new Offered(key, place, true)), sources(new Offered(key, place, false)));
@@ -496,15 +500,14 @@ final class ClosedPaths {
     }
 
     /**
-     * Computes the entries with which {@code scrimp remove} would unblock an application's routes, but does not store
-     * them. A route stays recorded if a remaining source has a readable definition for it.
+     * Prepares the records that unblock an application's routes for {@code scrimp remove}, without storing them. Routes
+     * that another backend still announces in a readable definition are kept.
      *
-     * @param name the application's name as the requesting member knows it. The operator may also name a tenant's
-     *     application
-     * @param rights the rights of the requesting member
-     * @param withdrawing tests whether the command also removes a source's definition
-     * @param waitsForRemoval tests whether an application is down because its old filters exclude its remaining
-     *     endpoints. The command then discards those filters, even if it unblocks no route
+     * @param name the application name given to the command. The operator may also name a tenant's application
+     * @param rights the rights of the member that runs the command
+     * @param withdrawing tests whether the command removes the application from a given backend
+     * @param waitsForRemoval tests whether an application is down because its remaining endpoints lack its old filters.
+     *     If so, those filters are forgotten, even if no route is unblocked
      */
     List<ClosedPath> removals(
             String name, Claims rights, Predicate<String> withdrawing, Predicate<String> waitsForRemoval, Instant now) {
@@ -528,14 +531,16 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns whether the stored entry that {@code removal} would replace has any routes to block. Some entries have
-     * none, and only record which filters protected a container.
+     * Returns whether the application named in {@code removal} currently has routes stored for blocking. For some
+     * containers, only the filters are stored.
      */
     boolean closesRoutes(ClosedPath removal) {
         return places(new Key(removal)).stream().anyMatch(Place::canFallThrough);
     }
 
-    /** Returns whether any current source still defines the entry's application in a form that cannot be read. */
+    /**
+     * Returns whether the application named in {@code entry} is still being announced with an unreadable definition.
+     */
     boolean hasUnreadableDefinition(ClosedPath entry) {
         Key key = new Key(entry);
         return offered.values().stream()
@@ -544,9 +549,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Merges entries from an earlier run, from another load balancer, or from {@link #removals}.
+     * Merges in records of blocked routes that come from disk, from another load balancer, or from {@link #removals}.
      *
-     * @return the entries that have changed as a result
+     * @return the records that have changed as a result
      */
     List<ClosedPath> merge(List<ClosedPath> others, Instant now) {
         List<ClosedPath> taken = new ArrayList<>();
@@ -558,22 +563,21 @@ final class ClosedPaths {
             if (newer && put(other)) {
                 taken.add(other);
                 if (!other.removed()) {
-                    // The peer's entry has replaced the local entry, but the peer may not have seen the newest
-                    // container. Merge the container information from the replaced entry back in.
+                    // The peer's record has replaced ours, but the peer may not have seen the application's newest
+                    // container. Restore what we knew about the containers.
                     setRivals(new Key(other), other.rivals().withContainersOf(before), now)
                             .ifPresent(taken::add);
                 }
             } else if (!newer && !isRemoved(new Key(other))) {
-                // The local entry is newer and wins, but still copy the list of competing applications from the peer's
-                // entry. The newer entry may have been written by a load balancer that started too late to see who had
-                // the route first.
+                // Our record is newer, so keep it, but add the competing applications that the peer knows of. The
+                // author of our record may have started too late to see which application had the route first.
                 Key key = new Key(other);
                 setRivals(key, rivals(key).and(other.rivals()), now).ifPresent(taken::add);
             }
         }
         if (!taken.isEmpty()) {
-            // Add the routes of all locally known definitions again. The peer's entries may lack some of them, and
-            // routes that exceeded a limit earlier may fit now.
+            // Store the routes of the currently announced applications again. The peer's records may lack some of them,
+            // and routes that exceeded a storage limit earlier may fit now.
             allOffered().stream()
                     .filter(one -> !isRemoved(one.key()))
                     .forEach(one -> close(one.key(), one.place(), now));
@@ -586,8 +590,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the entries to send to other load balancers. An entry is left out if they can derive it themselves from
-     * the current application definitions.
+     * Returns the records of blocked routes to send to other load balancers. Omits those that they can work out from
+     * the backends' current announcements.
      */
     List<ClosedPath> toShare() {
         Set<Offered> present = allOffered();
@@ -631,9 +635,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Edits the routes that are recorded for blocking under {@code key}.
+     * Edits the set of routes to block when the application {@code key} is gone.
      *
-     * @param change modifies the set of routes in place, and returns true if the result should be stored
+     * @param change modifies the set in place, and returns true if the result should be stored
      */
     private void update(Key key, Predicate<Set<Place>> change, Instant now) {
         Set<Place> places = new HashSet<>(places(key));
@@ -721,8 +725,10 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the routes to block for {@code place}. If one of its domains could not be parsed, the intended site is
-     * unknown, so all sites of the owner with {@code rights} are substituted.
+     * Returns the routes to block for {@code place}. An unparseable domain is replaced with every site that it may have
+     * meant.
+     *
+     * @param rights identifies the tenant or operator whose sites are considered
      */
     private List<Place> resolve(Place place, Claims rights) {
         if (!place.hasUnknownDomain()) {
@@ -735,8 +741,10 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the hosts that an unparseable domain in {@code place} may have meant. These are the catch-all host, and
-     * every host on which the owner with {@code rights} has a route that matches one of the paths.
+     * Returns the hosts that an unparseable domain in {@code place} may have meant. These are {@code *} and every host
+     * on which the same tenant or operator serves one of its paths.
+     *
+     * @param rights identifies that tenant or operator
      */
     private List<String> sites(Claims rights, Place place) {
         Predicate<RouteClaim> getsPath = claim -> claim.kind() == Route.Kind.HTTP
@@ -754,8 +762,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns warnings about applications whose routes are blocked, and about applications whose routes cannot be
-     * safeguarded because a storage limit was reached.
+     * Returns two kinds of warning: that an application's routes are blocked, and that they would not be blocked in an
+     * outage because the storage is full.
      */
     List<Finding> findings(AssignedRoutes routes, Map<String, RegisteredApplication> applications, Moment now) {
         Set<Offered> present = allOffered();
@@ -789,8 +797,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the warning for an application whose routes are blocked. An unparseable domain blocks its paths on all of
-     * the owner's sites, so in that case the warning lists the affected sites.
+     * Returns the warning for an application whose routes are blocked. If the cause is an unparseable domain, many
+     * sites may be affected, so the warning lists them.
      */
     private Problem explain(ClosedPath entry, Route first, List<Route> closed) {
         boolean stillDefined = hasUnreadableDefinition(entry);
@@ -826,8 +834,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns when {@link #findings} must be called again. By that time, an application will have been without a
-     * backend for long enough to be reported.
+     * Returns when the next warning about an application without backends is due, so that {@link #findings} can be
+     * called again then.
      */
     Optional<Uptime> nextReport(Collection<RegisteredApplication> leftovers, Moment now) {
         return leftovers.stream()

@@ -9,26 +9,24 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Records a containerized application's latest filters, and the creation time of the newest container that had them.
- * Immutable.
+ * Remembers the filters and creation time of an application's newest container. Immutable.
  *
- * <p>This keeps an old, unprotected container, possibly on another machine, from taking over when the protected one
- * fails. Container labels never change, so an older container with different filters has an outdated definition and is
- * excluded.
+ * <p>Suppose a user recreates a container to add a password, while the old container still runs on another machine. The
+ * old one must not take over if the new one fails. Any older container with different filters is therefore excluded.
  *
  * <p>Machine clocks may differ, so creation times are first compared on the load balancer's clock:
  *
  * <ul>
  * <li>A clearly older container is excluded.
- * <li>A clearly newer container is accepted if it had just been created when it was announced.
+ * <li>A clearly newer container is accepted if it was announced right after its creation.
  * <li>Otherwise, the times reported by the machines themselves are compared.
  * </ul>
  *
  * @param createdMillis the newest container's creation time on its machine's clock, in milliseconds since the epoch
  * @param observedMillis the creation time on a load balancer's clock, or 0 if unknown
- * @param filters the {@link Offer.Container#filtersHash} of each known variant of the filters
+ * @param filters one {@link Offer.Container#filtersHash} for each way in which containers have written these filters
  * @param decidedAt the value of {@link io.scrimplb.app.routing.rollout.RolloutState#decidedAt} when this record was
- *     made. An older container is admitted if an operator later selects its version
+ *     made. An operator can admit an older container by promoting its version after that time
  */
 public record ContainerProtection(
         long createdMillis, @JsonInclude(NON_DEFAULT) long observedMillis, List<String> filters, long decidedAt) {
@@ -64,9 +62,8 @@ public record ContainerProtection(
     }
 
     /**
-     * Returns this record updated with {@code present}, which describes the containers that supply the application's
-     * filters now. The creation time never moves back, so removing the newest container does not let outdated ones back
-     * in.
+     * Returns a copy updated with the filters of the containers now in use, {@code present}. The creation time never
+     * decreases, so deleting the newest container does not make outdated ones acceptable again.
      */
     ContainerProtection followedBy(ContainerProtection present) {
         boolean sameFilters = !Collections.disjoint(filters, present.filters);
@@ -81,9 +78,8 @@ public record ContainerProtection(
     }
 
     /**
-     * Returns the more recent of two records. They are compared by the time of the operator's last rollout decision,
-     * and only then by container creation time. Creation time alone would be wrong after a rollback to an older
-     * container.
+     * Returns the more recent of two records. The one made after the operator's later rollout decision wins, and
+     * container creation time only breaks ties. Otherwise, merging would undo a rollback to an older container.
      */
     static ContainerProtection later(ContainerProtection one, ContainerProtection other) {
         Comparator<ContainerProtection> order = Comparator.comparingLong(ContainerProtection::decidedAt)

@@ -26,14 +26,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines the address of an announced application, and rejects addresses to which a member must not direct traffic
- * (CWE-918, server-side request forgery). Decisions rely on the member's source address and on the addresses of this
- * host and the other load balancers, never on the member's own statements. Host names are rejected because the control
- * thread must not block on DNS. Immutable.
+ * Determines the address of an announced application, and rejects addresses to which a backend must not direct traffic
+ * (CWE-918, server-side request forgery). Immutable.
+ *
+ * <p>The checks trust the address that the backend connects from, never what it says about itself. Host names are
+ * rejected because the control thread must not block on DNS.
  *
  * @param local the addresses of this host
- * @param ownPorts the ports of this load balancer's directories and sockets, which token holders and containers may not
- *     announce
+ * @param ownPorts the internal ports through which this load balancer serves local files and Unix sockets. Containers
+ *     and backends with join tokens may not use them as endpoints
  */
 record EndpointAddressRules(
         Set<InetAddress> local,
@@ -236,9 +237,11 @@ record EndpointAddressRules(
     }
 
     /**
-     * Chooses the address at which to reach a member that has a join token. Normally this is {@code seen}, the address
-     * that its connection comes from. That may be a NAT gateway, so the self-reported address {@code own} is preferred
-     * if the token allows it.
+     * Chooses the address at which to reach a backend that has a join token.
+     *
+     * @param own the address that the backend reports. It is preferred if the token allows it, because {@code seen} may
+     *     be a NAT gateway
+     * @param seen the address that the backend's connection comes from
      */
     private static @Nullable InetAddress ofLimitedMember(
             @Nullable InetAddress own, @Nullable InetAddress seen, MemberFacts facts) {

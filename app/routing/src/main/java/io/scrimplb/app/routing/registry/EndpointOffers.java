@@ -44,10 +44,10 @@ final class EndpointOffers {
     }
 
     /**
-     * Combines the endpoints that one member announces under the same application name into a single offer.
+     * Combines the endpoints that one backend announces for an application, such as three containers of one service.
      *
      * @param entries one definition per endpoint; must not be empty. The first determines the protocol and listen port
-     * @param check validates one definition and converts it to an offer
+     * @param check validates one definition
      */
     Offer join(List<Application> entries, Function<Application, Offer> check) {
         Offer first = check.apply(entries.get(0));
@@ -97,12 +97,12 @@ final class EndpointOffers {
     }
 
     /**
-     * Converts the offers of individual endpoints to the entries of one combined offer, whose routes are {@code
-     * joined}.
+     * Pairs each accepted endpoint address with its settings.
      *
-     * <p>Each entry keeps the definition hash that was computed from its own routes. A hash of the combined routes
-     * would change as other endpoints come and go, and an endpoint that is {@linkplain Rivals barred from serving}
-     * would no longer be recognized.
+     * <p>An {@linkplain Rivals excluded endpoint} is recognized by a hash that includes its routes. Each endpoint
+     * therefore keeps the hash of its own routes, which stays the same as other endpoints come and go.
+     *
+     * @param joined the routes of all endpoints together
      */
     private static List<Offer.Entry> asEntries(Map<InetSocketAddress, Offer> accepted, RouteSet joined) {
         List<Offer.Entry> all = new ArrayList<>();

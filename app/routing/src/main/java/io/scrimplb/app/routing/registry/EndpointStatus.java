@@ -33,9 +33,11 @@ public record EndpointStatus(
         Origin origin,
         @Nullable InetSocketAddress socketAddress) {
     /**
-     * @param machine the name of the member's machine; empty for a static address or a lease
-     * @param target the directory or socket that the member serves at this port, or empty
-     * @param definedIn the file or container that defines the endpoint, as reported by the member; empty if unknown
+     * Where an endpoint runs and where it is defined, for display.
+     *
+     * @param machine the name of the backend's machine; empty for a static address or a lease
+     * @param target the directory of files or the Unix socket behind the endpoint; empty for an ordinary port
+     * @param definedIn the file or container that defines the endpoint, as reported by the backend; empty if unknown
      */
     public record Origin(String machine, String target, String definedIn) {
         public static final Origin NONE = new Origin("", "", "");
@@ -113,7 +115,7 @@ public record EndpointStatus(
         return socketAddress != null && TunnelAddress.is(socketAddress.getAddress());
     }
 
-    /** Returns a copy that names the directory or socket served at the endpoint's port. */
+    /** Returns a copy that is displayed as {@code target}, the file directory or Unix socket behind this endpoint. */
     public EndpointStatus serving(String target) {
         return new EndpointStatus(
                 member,

@@ -140,9 +140,9 @@ final class ExportedUpstreams {
     /**
      * Describes one version of an application for the parent load balancers.
      *
-     * @param offers the offers that run this version, which supply the endpoints
-     * @param trusted the offers that may supply the settings. One that runs this version is preferred, and otherwise
-     *     the one with the highest version is used
+     * @param offers the endpoints that run this version
+     * @param trusted the endpoints whose settings may be used. The settings come from one that runs this version, or
+     *     else from the one with the highest version
      */
     private ExportedUpstream.Version version(String name, List<Offer> offers, List<Offer> trusted) {
         ApplicationVersion version = offers.get(0).terms().version();

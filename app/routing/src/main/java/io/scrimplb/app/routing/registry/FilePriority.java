@@ -5,8 +5,9 @@ import java.util.Collection;
 import java.util.Map;
 
 /**
- * One backend's applications, divided into those defined in files and those defined by container labels. If both kinds
- * request the same route, the file wins. Each map leads from an application's name to the rights of its owner.
+ * Says which of a backend's applications are defined in files and which by container labels. If both kinds request the
+ * same route, the file wins. Both maps are keyed by application name, and hold the rights of the tenant or operator
+ * that runs it.
  */
 record FilePriority(Map<String, Claims> files, Map<String, Claims> containers) {
     boolean isFile(Claimant claimant) {
@@ -18,11 +19,11 @@ record FilePriority(Map<String, Claims> files, Map<String, Claims> containers) {
     }
 
     /**
-     * Returns whether the application {@code waiting} may take over a port or host that is now used with another
-     * protocol. Files take priority over containers, so it may if it is defined in a file and only containers of the
-     * same owner are in its way.
+     * Returns whether the application {@code waiting} may switch a port or host to its own protocol. Only an
+     * application defined in a file may do so, and only at the expense of containers run by the same tenant or
+     * operator.
      *
-     * @param served the applications that need the current protocol
+     * @param served the applications that need the current protocol. Those of a lower rank are ignored
      */
     boolean displaces(Claimant waiting, Collection<Claimant> served) {
         return isFile(waiting)

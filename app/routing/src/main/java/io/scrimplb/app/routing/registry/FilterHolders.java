@@ -8,24 +8,25 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which filters an application uses when its sources, such as backends, announce different filters. Filters run
- * before an endpoint is chosen, so only one set can be active. Endpoints that announced another set get no requests.
+ * Decides which filters an application uses when its backends announce different ones. Filters run before an endpoint
+ * is chosen, so only one set can be active. Backends that announced another set get no requests.
  *
- * <p>A <em>holder</em> is a source that announced the active filters. Any holder can change them. The other holders
- * then get no requests until they make the same change.
+ * <p>The backends that announced the active filters are the <em>holders</em>. Any holder can change the filters. The
+ * others then get no requests until they make the same change.
  *
- * <p>A <em>stranger</em> is a new source with different filters. It gets no requests as long as any holder can serve.
+ * <p>A new backend with different filters is a <em>stranger</em>. It gets no requests as long as any holder is
+ * available.
  *
- * @param offers the first offer of each holder; they all have the same filters
+ * @param offers the first endpoint of each holder; they all have the same filters
  */
 record FilterHolders(List<Offer> offers) {
     static final FilterHolders NONE = new FilterHolders(List.of());
 
     /**
-     * Returns whether the filters of {@code offer} match the application's active filters, so that it may receive
-     * requests. If it has several endpoints, one match is enough.
+     * Returns whether {@code offer} may receive requests, which requires the same filters as {@code decisive}. If it
+     * has several endpoints, one match is enough.
      *
-     * @param decisive the offer that supplies the active filters
+     * @param decisive the endpoint whose filters the application uses
      */
     static boolean admits(Offer decisive, Offer offer) {
         if (!offer.entries().isEmpty()) {
@@ -38,22 +39,22 @@ record FilterHolders(List<Offer> offers) {
                     .filter(filter -> filter.unconditional() instanceof RewriteSpec)
                     .allMatch(offer.filters()::contains);
         }
-        // Always admit an offer whose filters are unreadable. Such an offer has no endpoints, so admitting it only
-        // reserves its routes. This keeps requests for those routes from reaching other applications.
+        // Accept a backend whose filters are unreadable. Its endpoints have already been dropped, so this only reserves
+        // its routes, which keeps their requests from reaching other applications.
         return offer.terms().settings().isEmpty() || offer.hasFiltersOf(decisive);
     }
 
     /**
-     * Chooses the offer that supplies the application's filters. Returns empty if there are no candidates. The order of
-     * preference is:
+     * Chooses the endpoint whose filters the application will use. Returns empty if there are no candidates. The order
+     * of preference is:
      *
      * <ol>
-     * <li>an offer with new filters, from a source that supplied the current filters
-     * <li>an offer with the current filters
-     * <li>any other offer
+     * <li>an endpoint whose backend has just changed from the current filters to new ones
+     * <li>an endpoint with the current filters
+     * <li>any other endpoint
      * </ol>
      *
-     * @param candidates one offer per endpoint. Offers from the same source must be adjacent
+     * @param candidates one element per endpoint, grouped by backend
      */
     Optional<Offer> choose(List<Offer> candidates) {
         return candidates.stream()
@@ -64,21 +65,21 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Returns whether {@code offer} conflicts with the application's active filters and has no right to replace them.
-     * Only the sources that announced the active filters have that right.
+     * Returns whether {@code offer} comes from a new backend whose filters differ from the application's current ones.
+     * Only backends that had the current filters may change them.
      */
     boolean isStranger(Offer offer) {
         return !offers.isEmpty() && !offer.isChild() && !admits(offers.get(0), offer) && !isOfHolder(offer);
     }
 
     /**
-     * Recomputes the holders, which are the sources that announced the application's active filters.
+     * Recomputes which backends have the application's current filters, and are thus allowed to change them.
      *
-     * <p>An unavailable source remains a holder if it may come back. A new source with different filters can then serve
-     * only until that holder returns.
+     * <p>A backend keeps this right during a temporary outage. A new backend with different filters can fill in, but
+     * only until the original one returns.
      *
      * @param candidates as for {@link #choose}
-     * @param mayReturn tests whether an unavailable source may come back
+     * @param mayReturn tests whether an unavailable backend may come back
      */
     FilterHolders next(List<Offer> candidates, Predicate<String> mayReturn) {
         Offer chosen = choose(candidates).orElse(null);
@@ -108,8 +109,8 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Returns whether an offer comes from a source that provided the application's current filters. A restarted backend
-     * has a new source name, so a matching endpoint address counts too.
+     * Returns whether {@code offer} comes from a backend that announced the application's current filters. A backend
+     * gets a new handle when it restarts, so it is also recognized by its endpoint addresses.
      */
     private boolean isOfHolder(Offer offer) {
         return offers.stream()
@@ -118,8 +119,8 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Returns whether an offer is the first one from its backend. A backend announces its newest container first, and
-     * only that container may change the application's filters.
+     * Returns whether {@code offer} is the first endpoint of its backend in {@code candidates}. A backend lists its
+     * newest container first, and only that container may change the application's filters.
      */
     private static boolean isFirstOfItsSource(Offer offer, List<Offer> candidates) {
         return candidates.stream()

@@ -46,9 +46,10 @@ final class LoginPlaces {
     }
 
     /**
-     * Returns whether a tenant's {@code claim} would capture requests meant for an authentication service, such as the
-     * oauth2-proxy callback. It would if {@code other} belongs to that service and the tenant claims a path at or below
-     * one of its paths.
+     * Returns whether a tenant's paths in {@code claim} would capture requests meant for an authentication service. For
+     * example, a tenant must not take {@code /oauth2/callback} if oauth2-proxy serves {@code /oauth2}.
+     *
+     * @param other another application's paths, which matter only if it is an authentication service
      */
     boolean intrudes(RouteClaim claim, RouteClaim other) {
         return !logins.isEmpty()

@@ -117,8 +117,8 @@ record MemberSource(
     }
 
     /**
-     * Returns whether there is no need to wait for this member's announcement, because it has arrived or the member is
-     * this process.
+     * Returns whether this member's applications are known. They are once its announcement has arrived, and always if
+     * the member is this process.
      */
     boolean isSettled() {
         return self || announcement != null;
@@ -153,8 +153,8 @@ record MemberSource(
     }
 
     /**
-     * Returns whether this member could be {@code other} after a restart, judging by its applications. It must either
-     * have no applications or share an application port with {@code other}.
+     * Returns whether this backend's application ports suggest that it is {@code other} after a restart. True if the
+     * two have a port in common, or if this backend has no applications.
      */
     boolean mayReplace(MemberSource other) {
         Set<Integer> ports = applicationPorts();

@@ -27,17 +27,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One source's definition of an application, after the parts that the source is not permitted to use have been removed.
+ * The endpoints, routes and settings that one backend, lease or configuration provides for an application. Anything
+ * that it is not allowed to use, such as another tenant's domain, has already been removed.
  *
- * @param source the handle of the announcing member, or {@link #STATIC}
- * @param usable whether there is anything to forward
+ * @param source the handle of the backend or lease, or {@link #STATIC}
+ * @param usable false if the definition cannot work at all, such as TLS passthrough without domains
  * @param endpoints the addresses of the application
  * @param routes the requested routes that are permitted
- * @param rights the rights granted by the member's join token; unlimited without a token
+ * @param rights the rights granted by the backend's join token; unlimited without a token
  * @param terms the weight and other settings
- * @param refusals the reasons why parts of the definition were rejected. The application's name is added to these
- *     problems later
- * @param entries the individual endpoints and their settings if the member announces several endpoints; otherwise empty
+ * @param refusals why parts of the definition were rejected. The application's name is added to these problems later
+ * @param entries each endpoint with its own settings if the backend announces several; otherwise empty
  */
 record Offer(
         String source,
@@ -50,8 +50,8 @@ record Offer(
         List<Problem> refusals,
         List<Entry> entries) {
     /**
-     * The source name for applications in the load balancer's own configuration. It never collides with a member
-     * handle.
+     * The value of {@code source} for applications in the load balancer's own configuration. No cluster member can have
+     * this handle.
      */
     static final String STATIC = EndpointSpec.STATIC_MEMBER;
 
@@ -71,8 +71,8 @@ record Offer(
     record Container(long createdMillis, long observedMillis, boolean wasNew, String filtersHash) {}
 
     /**
-     * Splits an offer that combines several announced endpoints into one offer per endpoint, each with its own
-     * settings. Any other offer is returned as the only element.
+     * Returns a separate offer for each element of {@code entries}, for example one per container. If {@code entries}
+     * is empty, the list contains just this offer.
      */
     List<Offer> byEndpoint() {
         return entries.isEmpty()
@@ -91,7 +91,7 @@ record Offer(
                         .toList();
     }
 
-    /** Returns whether the source is a child load balancer in a tree. */
+    /** Returns whether this was announced by a child load balancer in a tree, rather than by an ordinary backend. */
     boolean isChild() {
         return terms.branch() != null;
     }
@@ -122,8 +122,8 @@ record Offer(
     }
 
     /**
-     * Returns a hash of the offer's owner, routes and own settings. The address, version and source are left out, so
-     * that the same definition is recognized wherever it is announced.
+     * Returns a hash of the domains, paths, settings and token rights. It omits the address, version and backend, so
+     * that an excluded definition is still recognized on another machine.
      */
     String definitionHash() {
         return terms.definitionHash() != null

@@ -23,8 +23,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Converts announcements to offers, applying the same address, route and quota checks to every announcing source. Not
- * thread-safe.
+ * Validates announced applications and adds them to the application table. Backends and leases go through the same
+ * address, route and quota checks. Not thread-safe.
  */
 final class OfferIntake {
     private final EndpointAddressRules addresses;
@@ -42,7 +42,7 @@ final class OfferIntake {
         this.now = now;
     }
 
-    /** Replaces the offers of the static backends that differ between two configurations. */
+    /** Applies a configuration change by updating the static backends that were added, edited or removed. */
     void replace(Source.Configuration before, Source.Configuration next) {
         Set<String> changed = Difference.by(StaticBackend::name, before.backends(), next.backends())
                 .keys(StaticBackend::name);
@@ -65,14 +65,13 @@ final class OfferIntake {
     }
 
     /**
-     * Validates the static backends whose names match {@code selected}, and replaces their offers.
+     * Validates and registers the static backends whose names match {@code selected}.
      *
-     * @param mayBeGone the names of backends that may have been deleted. Those that are no longer in {@code
-     *     configuration} are removed
+     * @param mayBeGone names of static backends to remove if they are no longer in {@code configuration}
      */
     void replace(Source.Configuration configuration, Predicate<String> selected, Set<String> mayBeGone) {
-        // If any static backend is currently rejected, revalidate all of them, not just the changed ones. The update
-        // below clears all their recorded rejections, so those of unchanged backends would be lost.
+        // The update below clears the recorded errors of all static backends. If there are any errors, revalidate the
+        // unchanged backends too, or their errors would be lost.
         boolean all = applications.refusals().containsKey(Offer.STATIC);
         List<StaticBackend> checked = configuration.backends().stream()
                 .filter(backend -> all || selected.test(backend.name()))
@@ -88,7 +87,7 @@ final class OfferIntake {
         }
     }
 
-    /** Replaces all offers of a member or a lease. */
+    /** Validates and registers the applications that a member or lease announces, replacing its previous ones. */
     void replace(Source.Announcer announcer) {
         String source = announcer.handle();
         Announcement announcement = announcer.announcement();
@@ -169,8 +168,8 @@ final class OfferIntake {
     }
 
     /**
-     * Records which routes of a saved backend must be blocked while it is gone, without serving its applications; see
-     * {@link Registry#closePathsOf}.
+     * Makes sure that the filter-protected routes of a backend saved on disk are blocked while it is gone. Its
+     * endpoints are not restored. See {@link Registry#closePathsOf}.
      */
     void closePathsOf(SavedBackend backend) {
         Claims rights = comparable(backend.facts().claims());
@@ -184,9 +183,8 @@ final class OfferIntake {
     }
 
     /**
-     * Converts an announced application to the form that {@link ClosedPaths} uses to decide which routes to block.
-     * Returns empty if the routes would need blocking but none of them is permitted, because an owner may block only
-     * routes that it may serve.
+     * Describes an announced application for {@link ClosedPaths}, which may block its routes when it stops. Returns
+     * empty if none of the routes to block is permitted, so that a tenant cannot block someone else's site.
      */
     private Optional<ClosedPaths.Definition> definition(String source, Application application, Claims rights) {
         String name = validator.name(application, rights);
@@ -219,8 +217,8 @@ final class OfferIntake {
     }
 
     /**
-     * Converts a static backend to the form that {@code ClosedPaths} uses to decide which routes to block. The
-     * backend's offer must already be in the table, because the result says whether that offer was accepted.
+     * Describes a static backend for {@code ClosedPaths}, which may block its routes when it disappears. Register the
+     * backend first, because the description says whether it was accepted.
      */
     private ClosedPaths.Definition definition(Application application) {
         String name = application.name();
@@ -231,10 +229,11 @@ final class OfferIntake {
     }
 
     /**
-     * Returns the rights of an application's owner, which are normally those of the announcing member.
+     * Returns the rights against which {@code application} is checked. Normally these are {@code ofSource}, the rights
+     * of the member that announced it.
      *
-     * <p>A child load balancer run by the operator may name a tenant as the owner instead. A child run by a tenant may
-     * not, because it could invent tenants to gain more quota or a more specific token.
+     * <p>The operator's child load balancers may announce on behalf of a tenant, whose rights then apply. A tenant's
+     * own child load balancer may not, because it could invent tenants to gain more quota or a more specific token.
      */
     private static Claims ownerRights(Application application, Claims ofSource) {
         Branch branch = application.branch();
@@ -248,7 +247,8 @@ final class OfferIntake {
     }
 
     /**
-     * Returns whether a closed path belongs to the given application, meaning that both have the same name and owner.
+     * Returns whether the blocked routes in {@code entry} belong to {@code application}. Both the name and the tenant
+     * (or operator) must match.
      */
     boolean isAbout(ClosedPath entry, Application application, MemberFacts facts) {
         Claims rights = ownerRights(application, comparable(facts.claims()));
@@ -256,8 +256,8 @@ final class OfferIntake {
     }
 
     /**
-     * Validates an application as a dry run, and returns the offer that announcing it would produce. The address is not
-     * checked, and nothing is registered.
+     * Validates an application as a dry run, and returns its permitted routes, its settings and any errors. The address
+     * is not checked, and nothing is registered.
      */
     Offer examine(Source source, Application application, MemberFacts facts) {
         var anywhere =
@@ -267,8 +267,8 @@ final class OfferIntake {
     }
 
     /**
-     * Normalizes rights so that all machines of one owner have equal rights. The operator's machines get unlimited
-     * rights. For a tenant, the domains are sorted and the allowed addresses are dropped.
+     * Normalizes token rights so that {@code equals} tells whether two machines belong to the same tenant. The domains
+     * are sorted, and the allowed addresses are dropped. All of the operator's machines get unlimited rights.
      */
     static Claims comparable(Claims claims) {
         return claims.isOperator()

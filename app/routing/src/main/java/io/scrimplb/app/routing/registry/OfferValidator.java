@@ -154,12 +154,11 @@ final class OfferValidator {
     }
 
     /**
-     * Returns a host that a tenant's {@code rewrite} filters target but that the tenant may not use. Such a rewrite
-     * would let the tenant reach other sites on a shared server, with requests that come from the load balancer's
-     * address.
+     * Checks whether a tenant's {@code rewrite} filter sets a host that the tenant may not use, and returns that host.
+     * Such a filter would let the tenant reach other sites on a shared server, from the load balancer's address.
      *
-     * <p>Names such as {@code localhost} are allowed if the endpoint is behind the tenant's own tunnel, because the
-     * tenant can reach that server anyway.
+     * <p>{@code localhost} is allowed if the endpoint is behind the tenant's own tunnel, because the tenant can reach
+     * that server anyway.
      */
     private Optional<String> foreignHost(
             String source, @Nullable String own, @Nullable InetSocketAddress endpoint, Claims rights) {
@@ -228,7 +227,7 @@ final class OfferValidator {
                 }
             }
         } catch (JsonProcessingException unreadable) {
-            // An offer with unreadable settings is rejected anyway and gets no endpoint.
+            // Safe to ignore, because a container with unreadable settings gets no requests anyway.
             return null;
         }
         return new Offer.Container(
@@ -330,8 +329,8 @@ final class OfferValidator {
     }
 
     /**
-     * Returns the routes to block for {@code place} under the current policy. Routes that {@code rights} do not allow
-     * are left out, so that a tenant cannot block someone else's site.
+     * Converts the port, domains and paths in {@code place} to the routes to block. Routes that {@code rights} do not
+     * allow are left out, so that a tenant cannot block someone else's site.
      */
     RouteSet routes(ClosedPath.Place place, Claims rights) {
         Request request = new Request(place.listenPort(), place.domains(), place.paths(), place.permitted(), rights);
@@ -384,8 +383,9 @@ final class OfferValidator {
     }
 
     /**
-     * Builds the offer for an application. If its settings or CA certificates are unreadable, or a path is a pattern
-     * instead of a prefix, the offer gets no endpoints and only reserves its routes.
+     * Assembles an application's validated endpoints, routes and settings. Three errors drop the endpoints but keep the
+     * routes reserved: unreadable settings, unreadable CA certificates, and a path that is a pattern instead of a
+     * prefix.
      */
     private Offer offer(
             String source,

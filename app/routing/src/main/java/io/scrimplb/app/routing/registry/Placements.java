@@ -22,11 +22,11 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Answers a member's questions about an application: where it is served, what it conflicts with, and what changing it
- * would disrupt. Has no side effects. Not thread-safe.
+ * Answers the questions that commands such as {@code scrimp add} ask about an application: at which URLs it is served,
+ * what it conflicts with, and which other applications a change would affect. Has no side effects. Not thread-safe.
  *
- * <p>Only the operator's machines are told about disruptions. Finding them is expensive, and the answer reveals the
- * names of other owners' applications.
+ * <p>Tenants are not told about effects on other applications. Computing them is expensive, and would reveal the names
+ * of other people's applications.
  */
 record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, Moment now) {
     /** Maximum number of routes listed in an answer. */
@@ -166,9 +166,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             String name = inquiry.application().name();
             Announcement last = Objects.requireNonNullElse(member.announcement(), Announcement.NONE);
             List<Application> offered = new ArrayList<>(last.applications());
-            // Simulate the member's next announcement, starting by removing the application's current definitions. If
-            // the inquiry carries only a placeholder (isClosed), remove only placeholders and keep the working
-            // definitions.
+            // Simulate the backend's next announcement, starting by removing the application. If the command only
+            // unblocks routes (isClosed), remove just the unreadable definitions and keep the working ones.
             offered.removeIf(one -> one.name().equals(name)
                     && (one.isClosed() || !inquiry.application().isClosed()));
             if (inquiry.question() == Inquiry.Question.ADDING) {
@@ -226,8 +225,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns a problem if {@code offer} requests a route that it cannot get because another running application has
-     * it. Routes that the application {@code name} already serves never count as conflicts.
+     * Returns a problem if another running application already has a route that {@code offer} needs. Routes that the
+     * application {@code name} already serves are not checked.
      */
     private Optional<Problem> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
@@ -287,8 +286,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns the messages that explain what was rejected in the announcement of the member {@code known}. Messages
-     * about applications other than {@code application} are left out.
+     * Returns the error messages for the backend {@code known} that concern either {@code application} or the backend
+     * as a whole.
      */
     private List<String> refusals(MemberSource known, String application) {
         return plan.refusalsOf(known).stream()

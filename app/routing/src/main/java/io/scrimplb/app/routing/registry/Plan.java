@@ -125,7 +125,7 @@ public final class Plan {
         return certificateHosts;
     }
 
-    /** Returns the reasons why parts of a source's offers were rejected. */
+    /** Returns the problems to report to a backend or lease, such as rejected domains or endpoints. */
     List<Problem> refusalsOf(Source source) {
         return List.copyOf(refusals.getOrDefault(source.handle(), Set.of()));
     }
@@ -212,8 +212,8 @@ public final class Plan {
         });
         Map<String, Claims> rights = assignment.rightsByHost();
         rights.keySet().retainAll(decrypted);
-        // Every certificate host needs the rights of its owner. If the owner is unknown, assume the narrowest rights,
-        // which cover only that host.
+        // Each host that needs a certificate is mapped to the rights of whoever serves it. If that is unknown, assume
+        // the narrowest rights, which cover only that host.
         decrypted.forEach(host -> rights.computeIfAbsent(host, only -> new Claims(List.of(only), List.of())));
         return Collections.unmodifiableMap(rights);
     }

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 
 /**
- * All inputs of a plan other than the sources and the time.
+ * The rules and certificates with which announced applications are turned into a routing plan.
  *
  * @param limitedWait true during the short period after startup in which tenants get no routes; see {@link
  *     Registry#LIMITED_WAIT}

@@ -20,14 +20,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes a {@link Plan} from the sources, the policy, the previous plan and the time. It reads no clock, does no I/O
- * and never modifies its arguments, so a preview is simply another call of {@link #plan}, on any thread. It finds out
- * what has changed by comparing its inputs with those of the previous plan.
+ * Computes the next routing {@link Plan} from the announced applications, the operator's policy, the previous plan and
+ * the time. It reads no clock, does no I/O and never modifies its arguments, so any thread can preview a change by
+ * calling {@link #plan}.
  *
- * <p>The first claim on a route wins, and a protected route stays closed even if it was offered only briefly. The
- * planner therefore has to see every state of the sources, in order. An instance is a plan in the making: it can
- * {@link #advance} through a burst of changes, and derives the spec only once, in {@link #finish}. An instance is not
- * thread-safe.
+ * <p>The planner must see every change, in order, for two reasons. The first application to request a route gets it.
+ * And a route with protective filters must stay blocked after its application stops, however briefly it ran.
+ *
+ * <p>An instance builds one plan and is not thread-safe. Call {@link #advance} for each change in a burst, and then
+ * {@link #finish} to build the proxy's spec once.
  */
 public final class Planner {
     private final @Nullable Plan previous;
@@ -70,8 +71,9 @@ public final class Planner {
     }
 
     /**
-     * Computes the plan that would follow {@code previous}, after also applying the records in {@code merged}, which
-     * block or unblock routes.
+     * Computes the plan that would follow {@code previous} if some routes were also blocked or unblocked.
+     *
+     * @param merged the changes to the blocked routes, for example from {@code scrimp remove}
      */
     static Plan plan(Sources sources, List<ClosedPath> merged, PlanPolicy policy, Plan previous, Moment now) {
         Planner planner = new Planner(previous, endpoint -> {});
@@ -90,7 +92,7 @@ public final class Planner {
         return plan(sources, current.policy().with(policy).withLimitedWait(false), current, current.time());
     }
 
-    /** Returns the most recently supplied sources, excluding any that have since expired or been removed. */
+    /** Returns the current members, leases and static backends, with the applications that they announce. */
     Sources sources() {
         return sources;
     }
@@ -108,8 +110,8 @@ public final class Planner {
     }
 
     /**
-     * Applies new sources and a new policy. If this method throws, the new inputs are still recorded as current, so
-     * that a faulty announcement is not retried and cannot block later changes.
+     * Applies the latest announcements and policy. They count as processed even if this method throws, so that a faulty
+     * announcement is not retried and cannot block later changes.
      *
      * @return whether the plan may change
      */
@@ -214,18 +216,17 @@ public final class Planner {
     }
 
     /**
-     * Removes everything that was announced by sources whose credentials have been revoked. Their routes are released
-     * at once. Routes that had protective filters stay blocked, so that their requests cannot reach another
-     * application.
+     * Removes the applications of backends and leases whose credentials have been revoked. Their routes are released at
+     * once. Routes that had protective filters stay blocked, so that their requests cannot reach another application.
      */
     private void revoke(Sources before, Set<String> revoked) {
         List<String> names = new ArrayList<>(applications.namesOf(application -> !application.isOnlyRemembered()));
         for (String handle : revoked) {
             Source source = before.get(handle);
             applications.remove(handle, source instanceof Source.Lease);
-            // If the revoked machine was already unreachable, its applications are not in 'names' yet, so take them
-            // from its last announcement. Do this only for the operator's machines. A tenant could have listed someone
-            // else's application, which would then be forgotten.
+            // Also forget the applications in this machine's last announcement. They are missing from 'names' if the
+            // machine was already unreachable. Skip this for tenants, who could otherwise evict someone else's
+            // application by announcing its name.
             if (source instanceof MemberSource member && member.isTrusted() && member.announcement() != null) {
                 member.announcement().applications().forEach(application -> names.add(application.name()));
             }
@@ -248,7 +249,10 @@ public final class Planner {
         useFreedRoom();
     }
 
-    /** Rechecks the announcement of each source whose handle matches. Skips backends that have left the cluster. */
+    /**
+     * Revalidates the applications of the members and leases selected by {@code handles}. Skips backends that have left
+     * the cluster.
+     */
     private void resubmit(Predicate<String> handles) {
         sources.announcers()
                 .filter(source -> !source.isAway() && handles.test(source.handle()))
@@ -268,8 +272,8 @@ public final class Planner {
     }
 
     /**
-     * Applies records that block or unblock routes, as in {@link ClosedPaths#merge}. Returns whether any stored record
-     * has changed.
+     * Blocks or unblocks routes as {@code entries} specify, and returns whether anything changed. See {@link
+     * ClosedPaths#merge}.
      */
     boolean merge(List<ClosedPath> entries) {
         List<ClosedPath> taken = applications.closed().merge(entries, now.wall());
@@ -282,8 +286,8 @@ public final class Planner {
     }
 
     /**
-     * Forgets everything that is remembered about a removed application, including the last offers of backends that are
-     * away.
+     * Cleans up after {@code scrimp remove}. Drops the application's reserved routes, and its endpoints on backends
+     * that have left the cluster.
      */
     private void forgetRemoved(ClosedPath entry) {
         OfferIntake intake = intake();
@@ -363,7 +367,7 @@ public final class Planner {
     /**
      * Completes the plan. Once this method has succeeded, the planner must not be used again.
      *
-     * @param rollouts assigns a role to each announced version; null to keep the roles from the previous plan
+     * @param rollouts decides which versions get requests; null to keep the decisions of the previous plan
      */
     Plan finish(@Nullable Rollouts rollouts) {
         // Rollouts and filters depend on each other, so plan the rollouts twice. The first pass decides which version

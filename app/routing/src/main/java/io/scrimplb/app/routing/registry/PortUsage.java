@@ -18,19 +18,19 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a listen port is used for HTTP, raw TCP or TLS passthrough when applications disagree. A UDP port has
  * only one possible use.
  *
- * <p>The claim with the highest rank wins. Among equal ranks, the port keeps its current use as long as any application
- * needs it that way. A waiting TCP application therefore cannot displace running HTTP applications. A tenant's claim is
- * ignored if it was rejected or if the operator also claims the port.
+ * <p>Static backends win over the operator's other applications, which win over tenants. Among equals, the port keeps
+ * its protocol as long as any application needs it. A new TCP application therefore cannot displace running HTTP
+ * applications. A tenant whose routes were rejected has no say.
  *
- * <p>A port that terminates TLS can also pass TLS connections through. The same rules then decide for each host whether
- * TLS is terminated or passed through.
+ * <p>A port that terminates TLS can also pass TLS connections through. The same rules then decide between the two for
+ * each host.
  */
 final class PortUsage {
     private final ListenPort port;
     private final int number;
     /**
-     * The applications that request this port, grouped by kind of route and sorted by priority. Each value counts that
-     * application's route claims on the port.
+     * The applications that request this port, grouped by protocol and sorted by priority. The integer is a reference
+     * count, because an application can request the port for many hosts.
      */
     private final Map<Route.Kind, TreeMap<Claimant, Integer>> byKind = new EnumMap<>(Route.Kind.class);
     /** Hosts that use TLS passthrough on a port that otherwise terminates TLS. */
@@ -66,7 +66,7 @@ final class PortUsage {
         return copy;
     }
 
-    /** Returns whether the port has any claims for raw TCP or TLS passthrough. */
+    /** Returns whether any application requests this port for raw TCP or TLS passthrough. */
     boolean hasRawClaims() {
         return !claimants(Route.Kind.TCP).isEmpty()
                 || !claimants(Route.Kind.PASSTHROUGH).isEmpty();
@@ -151,9 +151,8 @@ final class PortUsage {
     }
 
     /**
-     * Returns whether {@code one}, which wants to use the port as {@code kind}, wins against {@code other}. The higher
-     * rank wins. In a tie, the application that needs the port's current protocol wins, and failing that, the one that
-     * asked first.
+     * Returns whether the application {@code one} beats {@code other} when they want different protocols on this port.
+     * The higher rank wins. Ties go to the protocol already in use, and then to whoever asked first.
      */
     private boolean hasPriority(Claimant one, Route.Kind kind, Claimant other, Route.Kind otherKind) {
         int order = one.rank().compareTo(other.rank());

@@ -104,25 +104,24 @@ final class ProblemFinder {
     }
 
     /**
-     * A problem, together with the source (such as a backend) to notify about it.
+     * A problem, and whom to notify about it.
      *
-     * @param source the handle of the source that can fix the problem, or null if no single source can
+     * @param source the handle of the backend, lease or configuration that caused it, or null if there is no single
+     *     cause
      */
     record Finding(Problem problem, @Nullable String source) {
         Finding(Problem problem) {
             this(problem, null);
         }
 
-        /**
-         * Creates a finding about an application's settings. It is reported to the source that supplied those settings.
-         */
+        /** Creates a finding about an application's settings, addressed to the backend that announced them. */
         static Finding ofSettings(Problem problem, RegisteredApplication application) {
             return new Finding(
                     problem, application.decisiveOffer().map(Offer::source).orElse(null));
         }
     }
 
-    /** Formats each problem as one line. The lines are sent to the source that caused the problems. */
+    /** Formats each problem as one line, to be sent to the backend or API client that caused it. */
     static List<String> lines(Collection<Problem> problems) {
         return problems.stream()
                 .map(problem -> problem.object() + ": " + problem.details())
@@ -158,9 +157,9 @@ final class ProblemFinder {
     }
 
     /**
-     * Adds a problem to those that will be sent to {@code source}.
+     * Queues a problem to be reported to the backend or lease {@code source}.
      *
-     * @return false if the problem is a duplicate or the source has reached its limit; static backends have no limit
+     * @return false if it is a duplicate or too many are queued already; static backends have no limit
      */
     private boolean tell(String source, Problem problem) {
         Set<Problem> ofSource = bySource.computeIfAbsent(source, member -> new LinkedHashSet<>());
@@ -215,7 +214,10 @@ final class ProblemFinder {
                         || offer.endpoints().stream().anyMatch(at -> AMPLIFIERS.contains(at.getPort())));
     }
 
-    /** Reports each source that announces this application but is left out of it, and gives the reason. */
+    /**
+     * Reports the backends of {@code application} that get no requests because they have the wrong token, filters or
+     * protocol.
+     */
     private static List<Finding> leftOut(RegisteredApplication application) {
         ApplicationProtocol protocol = application.protocol();
         List<Finding> findings = new ArrayList<>();
@@ -240,9 +242,8 @@ final class ProblemFinder {
     }
 
     /**
-     * Builds the problem for an offer that gets no requests because its filters differ from those that protect the
-     * application. The problem names the command that would let it serve: {@code scrimp promote} or {@code scrimp
-     * remove}.
+     * Explains that an endpoint gets no requests because it lacks the filters that protect the application. The hint
+     * suggests {@code scrimp promote} or {@code scrimp remove}, whichever would admit the endpoint.
      */
     private static Problem keptOut(RegisteredApplication application, Offer offer) {
         RegistryProblem reason = application
@@ -264,9 +265,8 @@ final class ProblemFinder {
     }
 
     /**
-     * Reports an application whose clients get 503 because the rollout lets none of its available versions serve. For
-     * example, they may all have been rolled back, or be waiting behind an active version that only other load
-     * balancers can reach.
+     * Reports an application that answers 503 because none of its running versions may get requests. For example, they
+     * may all have been rolled back.
      */
     private static Optional<Finding> unserved(RegisteredApplication application) {
         RolloutPlan plan = application.plan();
@@ -277,7 +277,7 @@ final class ProblemFinder {
                 application.name(), plan.versions().get(0).sentence())));
     }
 
-    /** Reports each source that announces different settings from those in effect for the application. */
+    /** Reports each endpoint whose settings or filters differ from those that the application uses. */
     private static List<Finding> overruled(RegisteredApplication application) {
         Optional<Offer> decisive = application.decisiveOffer();
         if (decisive.isEmpty()) {
@@ -312,8 +312,8 @@ final class ProblemFinder {
     }
 
     /**
-     * Returns the endpoint's name in parentheses, or an empty string if it has no name. Messages append this to the
-     * source's name, because one source may offer several containers or addresses.
+     * Returns the endpoint's name in parentheses, or an empty string if it has none. This tells a backend's containers
+     * apart in messages, as in {@code web1 (blog-2)}.
      */
     private static String endpointSuffix(Offer offer) {
         String endpoint = offer.terms().endpointName();
@@ -321,8 +321,8 @@ final class ProblemFinder {
     }
 
     /**
-     * Reports backends that left without announcing their shutdown. A backend is skipped if other sources still offer
-     * its applications.
+     * Reports backends that left without announcing their shutdown, unless other backends have taken over all their
+     * applications.
      */
     static void findMissingBackends(Sources sources, ApplicationTable applications, List<Finding> findings) {
         Set<InetSocketAddress> needed = applications.neededEndpoints();
@@ -369,11 +369,11 @@ final class ProblemFinder {
     }
 
     /**
-     * Returns whether the operator has configured a tenant's application under its {@code qualified} name, such as
-     * {@code blog@example.com}.
+     * Returns whether the operator has configured a tenant's application under its {@code qualified} name ({@code
+     * blog@example.com}), and not just its {@code plain} name ({@code blog}).
      *
-     * <p>If the operator has set filters under the {@code plain} name ({@code blog}), only a configuration with filters
-     * counts. Otherwise, merely draining an endpoint would silence the warning that the application is unprotected.
+     * <p>If the plain name has filters, the qualified name must have filters too. Otherwise, any trivial override, such
+     * as a drained endpoint, would silence the warning that the application is unprotected.
      */
     private static boolean hasOwnSettings(SharedConfig shared, String qualified, String plain) {
         return shared.application(plain).settings().hasFilters()

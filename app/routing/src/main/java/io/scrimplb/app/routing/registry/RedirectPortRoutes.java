@@ -167,8 +167,8 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns the rights of the source that determines an application's settings. If the application has no source
-     * left, returns the rights of the tenants that used to offer it.
+     * Returns the token rights of the backend whose settings the application {@code name} uses. If it has no backend
+     * left, returns the rights of the tenants that last ran it.
      */
     private Stream<Claims> rights(String name) {
         RegisteredApplication application = application(name);

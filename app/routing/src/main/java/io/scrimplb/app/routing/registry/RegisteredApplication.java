@@ -29,49 +29,52 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Combines all offers with the same {@linkplain ApplicationNames name}. The application has the endpoints of all
- * offers, and the routes of the offers whose versions are serving. If offers differ in protocol, the current protocol
- * is kept as long as any source offers it, and the other offers wait. {@link TokenSharing} decides which tenants may
- * take part, and {@link FilterHolders} decides which filters apply.
+ * One application, combined from all backends that announce the same {@linkplain ApplicationNames name}. Each backend's
+ * endpoints, routes and settings form an <em>offer</em>.
  *
- * <p>When the last member stops offering the application, its claims are remembered for a while.
+ * <p>Not every backend gets requests. {@link TokenSharing} checks its join token, and {@link FilterHolders} checks its
+ * filters. A backend with a different protocol normally waits until no backend uses the current one.
  *
- * <p>An instance is never modified after it has been returned to a caller; every change is made on a copy. Plans can
- * therefore share unchanged applications and compare them by identity.
+ * <p>When the last backend leaves, the application's routes stay reserved for a while.
+ *
+ * <p>An instance is never modified after it has been returned to a caller; every change is made on a copy. Routing
+ * plans can therefore share unchanged applications and compare them by identity.
  */
 final class RegisteredApplication implements Cloneable {
     /**
-     * The state needed to change an application while the next plan is being built.
+     * The shared state that is needed to update an application.
      *
-     * @param claims receives the application's new route claims
-     * @param unreachable the endpoints that belong to absent backends and refuse connections
+     * @param claims the table in which the application requests its routes
+     * @param unreachable the endpoints that refuse connections and whose backends have left the cluster
      */
     record Context(ClaimTable claims, Set<InetSocketAddress> unreachable, Uptime now) {}
 
     private final String name;
 
-    /** The offers by source, in order of arrival. An updated offer keeps its position. */
+    /**
+     * What each backend announces for this application, keyed by the backend's handle, in order of first announcement.
+     */
     private Map<String, Offer> offers = Map.of();
 
     private RetainedOffers retained = RetainedOffers.NONE;
     /**
-     * The routes that the application has requested in the claim table. This includes routes that stay reserved for a
-     * while after their endpoints have gone.
+     * The routes that the application currently requests, including those that stay reserved for a while after their
+     * endpoints have gone.
      */
     private Set<RouteClaim.Request> requests = Set.of();
-    /** Sources that are excluded because their join tokens lack the necessary rights. */
+    /** The backends that get no requests because their tokens do not entitle them to serve this application. */
     private Set<String> excluded = Set.of();
 
     /**
-     * The definitions that are barred from serving this application, for example because they lack its password filter.
-     * They stay barred when the current endpoints stop, so that an outage cannot remove the protection.
+     * Identifies endpoints that must get no requests, for example because they lack the application's password filter.
+     * They stay excluded even if all other endpoints stop, so that an outage cannot remove the password.
      */
     private Rivals rivals = Rivals.NONE;
 
     /**
-     * Offers whose definition was barred from serving until a backend that already served the application switched to
-     * it. Such a switch shows that the owner wants the change, so the bar is lifted. This list holds the offers until
-     * {@link ClosedPaths} has lifted the bar too, and {@link #withRivals} then clears it.
+     * Filter changes that {@link ClosedPaths} has not heard about yet. When a backend that already gets requests
+     * switches to previously rejected filters, the change is clearly deliberate, so those filters must be allowed from
+     * then on. Cleared by {@link #withRivals}.
      */
     private List<Offer> adopted = List.of();
 
@@ -79,8 +82,8 @@ final class RegisteredApplication implements Cloneable {
     private RolloutPlan plan = RolloutPlan.NONE;
 
     /**
-     * True if the current rollout plan splits requests between versions and an offer has changed since the plan was
-     * made.
+     * Whether a backend has announced the application again since {@code plan} was computed. Set only if that plan
+     * splits requests between versions.
      */
     private boolean planIsOutdated;
 
@@ -89,12 +92,12 @@ final class RegisteredApplication implements Cloneable {
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
     /**
-     * When the application's routes lost their last endpoint. They stay reserved for a while from this time. Null if no
-     * routes are reserved in this way.
+     * When the application's routes lost their last endpoint, which starts the countdown to releasing them. Null if no
+     * countdown is running.
      */
     private @Nullable Uptime rememberedSince;
 
-    /** The versions for which {@link #plan} was made; null if the offers have changed since. */
+    /** The running versions from which {@link #plan} was computed, or null if it must be recomputed. */
     private @Nullable List<OfferedVersion> plannedVersions;
 
     RegisteredApplication(String name, Rivals rivals) {
@@ -115,7 +118,7 @@ final class RegisteredApplication implements Cloneable {
         return name;
     }
 
-    /** Adds or replaces an offer. */
+    /** Returns a copy with one backend's endpoints, routes and settings added or replaced. */
     RegisteredApplication withOffer(Offer offer, Context context) {
         Offer before = offers.get(offer.source());
         if (offer.equals(before)
@@ -123,7 +126,7 @@ final class RegisteredApplication implements Cloneable {
                 && offers.size() == 1
                 && !isLeftover()
                 && plan.split().groups().isEmpty()) {
-            // Unchanged offers are common, because a backend re-announces all its applications when any of them
+            // Nothing has changed. This is common, because a backend re-announces all its applications when any of them
             // changes.
             return this;
         }
@@ -140,8 +143,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Reuses an equal route set from another offer. This saves memory, because most offers of an application have the
-     * same routes.
+     * Makes {@code offer} share its route set with another backend that has equal routes. This saves memory, because
+     * most backends of an application announce the same routes.
      */
     private Offer sharingRoutes(Offer offer) {
         for (Offer other : offers.values()) {
@@ -153,10 +156,10 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the application without the offer of {@code source}.
+     * Returns a copy without the endpoints of the backend {@code source}.
      *
-     * @param onPurpose whether the removal is deliberate. If it is, and no other offer remains (not even from an absent
-     *     backend), the routes are released at once instead of staying reserved for a while
+     * @param onPurpose true for a deliberate removal. If this was the last known backend, the routes are then released
+     *     at once instead of staying reserved for a while
      */
     RegisteredApplication withoutOffer(String source, boolean onPurpose, Context context) {
         Offer gone = offers.get(source);
@@ -168,7 +171,7 @@ final class RegisteredApplication implements Cloneable {
         next.offers.remove(source);
         next.settle(context);
         if (onPurpose && !next.hasOffers()) {
-            // Release the routes. If the removed offer was a tenant's, release only that tenant's own routes.
+            // Release the routes. A tenant may release only its own.
             next.withdraw(
                     request -> gone.rights().unlimited() || request.rights().equals(gone.rights()), context);
         }
@@ -191,7 +194,10 @@ final class RegisteredApplication implements Cloneable {
         return next.settle(context);
     }
 
-    /** Drops the offer that was kept when the backend {@code source} left the cluster, if there is one. */
+    /**
+     * Stops using the backend {@code source}, which has left the cluster, as a fallback. Does nothing if it was not
+     * one.
+     */
     RegisteredApplication withoutRetained(String source, Context context) {
         return retained.contains(source)
                 ? withRetained(retained.without(offer -> offer.source().equals(source)), context)
@@ -199,8 +205,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Drops the offers kept from tenants' absent backends, without releasing their routes. The caller is about to
-     * submit those offers again.
+     * Drops the endpoints of tenants' backends that have left the cluster. Their routes are not released, so that the
+     * caller can register those backends again.
      */
     RegisteredApplication withoutRetainedTenants() {
         RegisteredApplication next = copy();
@@ -208,7 +214,10 @@ final class RegisteredApplication implements Cloneable {
         return next;
     }
 
-    /** Replaces the offers kept from absent backends, and recomputes which of those offers receive requests. */
+    /**
+     * Returns a copy with {@code others} as its fallback endpoints, which are those of backends that have left the
+     * cluster. Also recomputes which of them get requests.
+     */
     RegisteredApplication withRetained(RetainedOffers others, Context context) {
         RegisteredApplication next = copy();
         next.retained = others;
@@ -216,8 +225,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Releases the routes that stayed reserved after their endpoints had gone. The offers kept from absent backends are
-     * dropped too, unless one of those backends still receives requests.
+     * Releases the routes that stayed reserved after their endpoints had gone. Also forgets the backends that have left
+     * the cluster, unless one of them still gets requests.
      */
     RegisteredApplication withoutRemembered(Context context) {
         RegisteredApplication next = copy();
@@ -226,8 +235,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a copy without the routes and offers that were kept after tenants' backends had left. Those kept for the
-     * operator's backends remain.
+     * Returns a copy without the reserved routes and fallback endpoints that tenants' backends left behind. The
+     * operator's are kept.
      */
     RegisteredApplication withoutRememberedTenants(Context context) {
         RegisteredApplication next = withoutRetainedTenants();
@@ -235,7 +244,10 @@ final class RegisteredApplication implements Cloneable {
         return next.settle(context);
     }
 
-    /** Returns whether any source offers the application. Offers kept for absent backends count too. */
+    /**
+     * Returns whether the application has any backend, counting those that have left the cluster but are kept as a
+     * fallback.
+     */
     boolean hasOffers() {
         return !offers.isEmpty() || !retained.isEmpty();
     }
@@ -272,8 +284,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether no source serves the application any more, so that it exists only to keep its routes reserved for
-     * a while.
+     * Returns whether the application has lost all its backends, and exists only to keep its routes reserved for a
+     * while.
      */
     boolean isOnlyRemembered() {
         return rememberedSince != null && offers.isEmpty() && retained.inUse().isEmpty();
@@ -287,8 +299,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application belongs to the operator, meaning that at least one of its routes was not
-     * requested by a tenant. Routes that stay reserved after their backend has left count too.
+     * Returns whether the application belongs to the operator rather than a tenant. One route requested by the operator
+     * is enough, even if its backend has since left.
      */
     boolean isTrusted() {
         return requests.stream().anyMatch(request -> !request.rank().limited());
@@ -327,17 +339,17 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns when the application will release the routes that have lost their last endpoint, or empty if it has no
-     * such routes.
+     * Returns when the application's routes will be released for lack of endpoints, or empty if no release is pending.
      *
-     * @param time how long such routes stay reserved
+     * @param time how long a route stays reserved after losing its last endpoint
      */
     Optional<Uptime> rememberedUntil(Duration time) {
         return rememberedSince == null ? Optional.empty() : Optional.of(rememberedSince.plus(time));
     }
 
     /**
-     * Returns whether the application can be forgotten, because no source offers it and no routes are reserved for it.
+     * Returns whether the application can be forgotten, because no backend announces it and no routes are reserved for
+     * it.
      */
     boolean isGone() {
         return offers.isEmpty() && requests.isEmpty();
@@ -347,14 +359,17 @@ final class RegisteredApplication implements Cloneable {
         return retained;
     }
 
-    /** Returns whether an offer contributes its endpoints and routes to the application. */
+    /**
+     * Returns whether the backend behind {@code offer} takes part in this application. It must use the application's
+     * protocol, and must not have been excluded for its token or its filters.
+     */
     boolean isInUse(Offer offer) {
         return speaksTheProtocol(offer) && !isExcluded(offer) && !isKeptOut(offer);
     }
 
     /**
-     * Sets the competing definitions that {@link ClosedPaths} has barred from serving this application. Offers with
-     * those definitions get no requests.
+     * Returns a copy that sends no requests to the endpoints identified by {@code recorded}. {@link ClosedPaths} uses
+     * this to exclude, for example, an old container that lacks the application's password filter.
      */
     RegisteredApplication withRivals(Rivals recorded, Context context) {
         if (recorded.equals(rivals) && adopted.isEmpty()) {
@@ -371,18 +386,17 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Checks whether {@code offer} comes from an outdated container, meaning that a newer container has protected the
-     * application with different filters. Returns the record of that newer container, or empty if the offer is not
-     * outdated.
+     * If {@code offer} comes from a container that has been superseded by one with different filters, returns the newer
+     * container's filters and creation time. Otherwise returns empty.
      */
     Optional<ContainerProtection> newerProtection(Offer offer) {
         return rivals.newerThan(offer);
     }
 
     /**
-     * Returns whether the application is down until someone runs {@code scrimp remove}. This happens when the endpoints
-     * with its protective filters are gone, and the owner's remaining endpoints are barred for having different
-     * filters. The command discards the old filters, so that those endpoints can serve.
+     * Returns whether the application is down until someone runs {@code scrimp remove}. For example, its
+     * password-protected container has stopped, and the only one left is excluded for having no password. The command
+     * forgets the old filters, so that the remaining container can get requests.
      */
     boolean waitsForRemoval() {
         return availableOffers().stream().noneMatch(Offer::answers)
@@ -390,9 +404,14 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns {@code known}, the record of definitions barred from serving, without those that need no longer be
-     * barred. A bar ends when the owner changes or deliberately adopts the definition, or when an operator selects its
-     * version.
+     * Returns the list of excluded endpoints, {@code known}, without the exclusions that no longer apply. An exclusion
+     * ends when:
+     *
+     * <ul>
+     * <li>the endpoint's definition is changed
+     * <li>a backend that gets requests switches to the same definition
+     * <li>an operator approves the endpoint's version, for example by promoting it
+     * </ul>
      */
     Rivals withoutSettled(Rivals known) {
         if (known.isEmpty()) {
@@ -404,11 +423,11 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns {@code known} updated with the age and filters of the containers that have the application's active
-     * filters. Older containers with different filters can then be recognized as outdated. Nothing is recorded if the
-     * active filters come from a canary or from a version that is waiting for its rollout.
+     * Returns {@code known} updated with the filters and creation time of the containers now in use. This allows older
+     * containers with different filters to be excluded later. A canary, or a version that is waiting for its rollout,
+     * is not recorded.
      *
-     * @param decisive the offer that supplies the active filters
+     * @param decisive the endpoint whose filters the application uses
      */
     Rivals withContainersInForce(Rivals known, Offer decisive) {
         List<Offer.Container> containers = entries(allOffers()).stream()
@@ -422,18 +441,17 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns {@code known} plus the endpoints that must not take over if {@code decisive} disappears, because they
-     * would replace its filters with outdated ones. Whether an endpoint with different filters is added depends on its
-     * version:
+     * Adds endpoints with outdated filters to the exclusion list {@code known}, so that they cannot take over in an
+     * outage. If an endpoint's filters differ from those of {@code decisive}, its version decides:
      *
      * <ul>
-     * <li>An earlier version is added.
-     * <li>A later version counts as a deliberate change, and is added only if a rollout has already replaced it.
-     * <li>The same version is added, unless it runs on an absent backend that {@linkplain FilterHolders supplied the
-     * filters} before. In that case, {@code decisive} is only standing in until that backend returns.
+     * <li>An earlier version is excluded.
+     * <li>A later version is a deliberate change, and is excluded only if a rollout has already replaced it.
+     * <li>The same version is excluded. The exception is a backend that {@linkplain FilterHolders set the filters}
+     * before it left the cluster, because {@code decisive} is only filling in for it.
      * </ul>
      *
-     * @param decisive the offer whose filters protect the application
+     * @param decisive the endpoint whose filters the application uses
      */
     Rivals withLeftOut(Rivals known, Offer decisive) {
         Rivals next = known;
@@ -457,9 +475,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application's endpoints could disagree about its filters. That takes several definitions,
-     * counting those of absent backends. A single container is also enough, because an older container may turn up
-     * later.
+     * Returns whether the application must be watched for endpoints with conflicting filters. That is necessary if it
+     * has several announced endpoints, counting those of backends that have left. It is also necessary for a single
+     * container, because an older container may turn up later.
      */
     boolean mayHaveRivals() {
         List<Offer> entries = entries(allOffers());
@@ -475,7 +493,10 @@ final class RegisteredApplication implements Cloneable {
         return among.stream().flatMap(offer -> offer.byEndpoint().stream()).toList();
     }
 
-    /** Returns whether an offer is excluded because of its join token. */
+    /**
+     * Returns whether the backend behind {@code offer} gets no requests because its token does not entitle it to serve
+     * this application.
+     */
     boolean isExcluded(Offer offer) {
         return excluded.contains(offer.source());
     }
@@ -489,8 +510,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the offers whose endpoints receive requests. An offer from {@link #availableOffers} is included if its
-     * filters match those in effect for the application.
+     * Returns the endpoints to pass to the proxy. These are the {@link #availableOffers} whose filters match the
+     * application's.
      */
     List<Offer> servingOffers() {
         List<Offer> serving = availableOffers();
@@ -501,8 +522,7 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a predicate that accepts an offer if at least one of its endpoints has the filters in effect for the
-     * application.
+     * Returns a predicate that tests whether a backend has at least one endpoint whose filters match the application's.
      */
     Predicate<Offer> admission() {
         return admission(decisiveOffer());
@@ -513,9 +533,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the candidates for receiving requests, split by endpoint, with current members ahead of backends that
-     * have left. Endpoints that are already barred from serving are omitted. The others may still have the wrong
-     * filters, which {@code servingOffers} checks.
+     * Returns the endpoints that have not been excluded. Those of current members come first, followed by those of
+     * backends that have left the cluster. Their filters may still differ from the application's, which {@code
+     * servingOffers} checks.
      */
     private List<Offer> availableOffers() {
         List<Offer> serving = new ArrayList<>();
@@ -528,17 +548,17 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the offer that supplies the settings for the whole application. Backends may announce different settings,
-     * but only one set can apply. The offer is one of the {@link #candidates} that have the active filters, preferably
-     * one that runs the current version.
+     * Returns the endpoint whose settings apply to the whole application. Backends may announce different settings, but
+     * only one set can be used. Among the {@link #candidates} with the active filters, one that runs the current
+     * version is preferred.
      */
     Optional<Offer> decisiveOffer() {
         return decisiveAmong(candidates());
     }
 
     /**
-     * Chooses the offer that determines the application's settings. As a side effect, candidates whose filters differ
-     * from the chosen offer's filters are removed from the list.
+     * Chooses the endpoint whose settings apply to the whole application. As a side effect, endpoints with other
+     * filters are removed from {@code candidates}.
      */
     private Optional<Offer> decisiveAmong(List<Offer> candidates) {
         if (candidates.size() > 1) {
@@ -548,16 +568,16 @@ final class RegisteredApplication implements Cloneable {
                 .or(() -> first(candidates, offer -> true));
     }
 
-    /** Returns the offers that are eligible to determine the application's settings. */
+    /** Returns the endpoints from which the application may take its settings. */
     private List<Offer> candidates() {
         List<Offer> trusted = mostTrusted();
         if (trusted.stream().anyMatch(Offer::answers)) {
-            // Ignore offers that cannot serve, such as the offer of a stopped container.
+            // Ignore backends that cannot answer requests, for example because their container has stopped.
             trusted.removeIf(offer -> !offer.answers());
         }
         if (!trusted.stream().allMatch(Offer::isChild)) {
-            // Ignore the offers of child load balancers. They announce no filters, so taking the application's settings
-            // from them could leave the other endpoints unprotected.
+            // Ignore child load balancers. They run their filters themselves, so taking the application's settings from
+            // them could leave the other endpoints unprotected.
             trusted.removeIf(Offer::isChild);
         }
         if (plan.versions().size() > 1 && !trusted.stream().allMatch(this::isHeldBack)) {
@@ -572,8 +592,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether {@code source} cannot serve the application now but may do so again. Either it still announces
-     * the application without a running endpoint, or it has left the cluster and its unused offer is being kept.
+     * Returns whether the backend {@code source} is unavailable but may come back. Either it announces the application
+     * without a running endpoint, or it has left the cluster but is still remembered.
      */
     private boolean mayReturn(String source) {
         Offer offer = offers.get(source);
@@ -584,7 +604,7 @@ final class RegisteredApplication implements Cloneable {
                                 .noneMatch(away -> away.source().equals(source));
     }
 
-    /** Returns the effective filters, or empty if there is no offer. */
+    /** Returns the filters that the application uses, or empty if it has no backend to take them from. */
     Optional<List<FilterSpec>> filters() {
         return decisiveOffer().map(Offer::filters);
     }
@@ -595,8 +615,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the available offers from the most trusted kind of source that the application has. Static backends rank
-     * first, then the operator's machines, then tenants. Offers with unreadable settings are ignored.
+     * Returns the application's most trusted endpoints: its static backends if it has any, otherwise those on the
+     * operator's machines, otherwise the tenants'. Backends with unreadable settings are ignored.
      */
     List<Offer> mostTrusted() {
         List<Offer> serving = availableOffers();
@@ -610,9 +630,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the application with a new decision on which versions get requests. Rollout settings are taken only from
-     * its most trusted sources. For example, if the operator and a tenant both run the application, the tenant's
-     * version is rolled out with the operator's settings.
+     * Decides which versions get requests, and returns the updated application. Only the most trusted backends control
+     * the rollout settings. For example, if the operator and a tenant both run the application, the operator's settings
+     * also govern the tenant's version.
      *
      * @param settled whether all members have announced their applications; see {@link Rollouts#plan}
      */
@@ -638,9 +658,8 @@ final class RegisteredApplication implements Cloneable {
         }
         List<OfferedVersion> versions = plannedVersions == null ? offeredVersions() : plannedVersions;
         plan = rollouts.plan(name, versions, settled, now);
-        // A new rollout plan can change which routes and endpoints are used, so recompute them. That may put the
-        // endpoints of an absent backend back into use, with a version that the plan did not consider. If the versions
-        // have changed, plan once more.
+        // Recompute the routes and endpoints for the new rollout plan. This can bring a departed backend back into use
+        // as a fallback. If that changes the list of running versions, plan again.
         if (!plan.equals(before) || !retained.isEmpty() || planIsOutdated) {
             planIsOutdated = false;
             settle(context);
@@ -662,8 +681,8 @@ final class RegisteredApplication implements Cloneable {
                 .max(Comparator.comparing(offer -> offer.terms().version()))
                 .map(RegisteredApplication::rollout)
                 .orElse(RolloutSettings.DEFAULT);
-        // Also tell the rollout about versions that are barred from serving because their filters differ. Otherwise the
-        // operator could not promote them.
+        // Include the versions that get no requests because their filters differ. The operator can promote only
+        // versions that the rollout knows about.
         Stream<Offer> keptOut = offers.values().stream()
                 .filter(offer -> speaksTheProtocol(offer) && !isExcluded(offer))
                 .flatMap(offer ->
@@ -688,10 +707,7 @@ final class RegisteredApplication implements Cloneable {
         return offers.stream().filter(condition).findFirst();
     }
 
-    /**
-     * Recomputes the state that depends on the offers: the application's protocol, which sources take part, and which
-     * routes it claims.
-     */
+    /** Recomputes the application's protocol, filters, usable endpoints and requested routes after a change. */
     private RegisteredApplication settle(Context context) {
         plannedVersions = null;
         if (offers.size() == 1) {
@@ -758,12 +774,11 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the offers in {@code among} whose routes the application should request. A version that is waiting for
-     * its rollout adds no routes yet. If it did, it could take requests from other applications, only for another
-     * version to answer them.
+     * Selects the backends in {@code among} whose routes should be active. A version that is still waiting for its
+     * rollout is skipped, because requests for its new routes would be answered by the old version.
      *
-     * <p>If the rollout plan has not caught up with a changed offer, routes that are already requested are kept.
-     * Dropping a route even briefly could hand it to another application.
+     * <p>While the rollout plan is out of date, existing routes are kept. Dropping a route even briefly could hand it
+     * to another application.
      */
     private List<Offer> serving(List<Offer> among) {
         return plan.split().groups().isEmpty()
@@ -777,8 +792,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the application's route requests, demoted to the priority of routes that have lost their endpoints. Only
-     * requests whose current rank matches {@code ranks} are included.
+     * Returns the application's routes with the lower priority that they get once their endpoints are gone.
+     *
+     * @param ranks selects the routes to include, by their current rank
      */
     private Set<RouteClaim.Request> remembered(Predicate<Claimant.Rank> ranks) {
         Set<RouteClaim.Request> remembered = new LinkedHashSet<>();
@@ -809,8 +825,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Chooses the application's protocol. Static backends take precedence, then trusted members, then all other
-     * sources. Within a group, the current protocol is preferred.
+     * Chooses the application's protocol when its backends disagree. Static backends take precedence, then the
+     * operator's machines, then tenants. Within a group, the current protocol is preferred.
      */
     private Optional<ApplicationProtocol> nextProtocol() {
         return first(offers.values(), offer -> offer.usable() && offer.isStatic())

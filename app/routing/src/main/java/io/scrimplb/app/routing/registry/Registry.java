@@ -35,10 +35,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts events to changes of the {@link Sources} and the policy, passes them to the {@link Planner}, and holds the
- * current {@link Plan}. It never blocks and may be used only on the control thread.
+ * Keeps the routing {@link Plan} up to date as backends join, leave and announce applications, and as the configuration
+ * changes. It records announcements in {@link Sources}, and has the {@link Planner} compute the result. It never blocks
+ * and may be used only on the control thread.
  *
- * <p>Mutating methods return whether the desired state or the problems may have changed. Timeouts are processed only in
+ * <p>Mutating methods return whether the proxy's spec or the problems may have changed. Timeouts are processed only in
  * {@link #expire()}, which must be called once {@link #timeUntilDeadline()} has elapsed.
  */
 public final class Registry {
@@ -115,7 +116,7 @@ public final class Registry {
         this.planner = new Planner(first, quota, now(), reachability::add);
     }
 
-    /** Returns the plan for all events so far. */
+    /** Returns the current routing plan, recomputing it first if anything has changed. */
     public Plan plan() {
         if (plan != null) {
             return plan;
@@ -177,9 +178,11 @@ public final class Registry {
     }
 
     /**
-     * Registers this load balancer as a source, so that it can announce applications before the first cluster view.
+     * Adds this load balancer to the known members, so that it can serve the applications on its own machine before it
+     * has joined the cluster.
      *
-     * @param ports the ports of its directories and sockets
+     * @param ports the internal ports through which it serves local files and Unix sockets. Containers and backends
+     *     with join tokens may not use them as endpoints
      */
     public boolean self(Member self, Set<Integer> ports) {
         return update(sources().withSelf(self))
@@ -219,12 +222,11 @@ public final class Registry {
     }
 
     /**
-     * Computes the records that unblock an application's routes when {@code member} removes the application. Without
-     * them, routes that had protective filters would keep answering 503. Nothing changes until the records are passed
-     * to {@link #mergeClosedPaths}.
+     * Prepares to unblock the routes of an application that {@code member} is removing. Routes that had protective
+     * filters would otherwise keep answering 503. Pass the result to {@link #mergeClosedPaths} to apply it.
      *
      * @param application the application, or a placeholder with its name; see {@link Inquiry.Question#REOPENING}
-     * @return the records, or empty if the member has not sent an announcement yet
+     * @return the changes to apply, or empty if the member has not sent an announcement yet
      */
     public Optional<List<ClosedPath>> removals(Member member, Application application) {
         MemberSource known = sources().find(member);
@@ -244,8 +246,8 @@ public final class Registry {
                         name -> byName && applications.waitsForRemoval(name),
                         clock.instant()));
         if (!byName) {
-            // The member is removing only its own endpoint, not the whole application. Keep the routes blocked if they
-            // belong to another owner, or if a backend that has left the cluster may still return to serve them.
+            // This backend is removing only its own endpoint, not the whole application. Do not unblock someone else's
+            // routes, or routes that a temporarily absent backend may come back to.
             removals.removeIf(entry -> !entry.rights().equals(rights)
                     || Optional.ofNullable(applications.applications().get(entry.name()))
                             .filter(shared -> !shared.retained().isEmpty())
@@ -255,18 +257,17 @@ public final class Registry {
     }
 
     /**
-     * Applies records that block or unblock the routes of applications. They come from an earlier run, from another
-     * load balancer, or from {@link #removals}. Of two records for the same application and owner, the newer one wins.
+     * Updates which routes are blocked while their application is gone. The {@code entries} come from disk, from
+     * another load balancer, or from {@link #removals}. If one conflicts with a stored record, the newer record wins.
      */
     public boolean mergeClosedPaths(List<ClosedPath> entries) {
         return record(currentPlanner().merge(entries));
     }
 
     /**
-     * Records which routes of the saved {@code backends} have protective filters and must be blocked while their
-     * application is gone. The backends themselves are not restored. This is needed on the first start after upgrading
-     * from a version that did not save such records. Must be called after {@link #policy} and before the first
-     * announcement.
+     * Rebuilds the list of routes to block from the {@code backends} saved on disk, without restoring their endpoints.
+     * This is needed after upgrading from a release that did not save that list. Call it after {@link #policy} and
+     * before the first announcement.
      */
     public void closePathsOf(List<SavedBackend> backends) {
         backends.forEach(currentPlanner().intake()::closePathsOf);
@@ -274,8 +275,8 @@ public final class Registry {
     }
 
     /**
-     * Returns all records of which routes to block when their application is gone. They are saved to disk and announced
-     * to parent load balancers.
+     * Returns the routes that must answer 503 whenever their application is gone, so that its filters cannot be
+     * bypassed. The result is saved to disk and announced to parent load balancers.
      */
     public List<ClosedPath> closedPaths() {
         return applications().closed().all();
@@ -295,8 +296,8 @@ public final class Registry {
     }
 
     /**
-     * Sets the routes that must stay {@linkplain Application#closed blocked} because the configuration of their static
-     * backend cannot be read. Replaces the previous list.
+     * {@linkplain Application#closed Blocks} the routes of static backends whose configuration cannot be read, so that
+     * their requests do not reach another application. Replaces the previous list.
      */
     public boolean unreadableStaticApplications(List<Application> closed) {
         Source.Configuration before = sources().configuration();
@@ -336,11 +337,11 @@ public final class Registry {
     }
 
     /**
-     * Removes everything that was announced with a credential that is no longer valid, and rejects such announcements
-     * from now on. Routes that had protective filters stay blocked; see {@link ClosedPaths}.
+     * Removes all endpoints that were announced with a credential that is no longer valid, and rejects such
+     * announcements from now on. Routes that had protective filters stay blocked; see {@link ClosedPaths}.
      *
      * @param check tests whether a credential is valid. Call this method again whenever its results change
-     * @return the removed endpoints that no other source offers
+     * @return the addresses of the removed endpoints, except those that someone else still announces
      */
     public Set<InetSocketAddress> admitOnly(Predicate<MemberFacts> check) {
         admitted = check;
@@ -378,8 +379,8 @@ public final class Registry {
     }
 
     /**
-     * Replaces the operator's policy and revalidates the offers that it may affect. The retention settings keep their
-     * startup values, and forbidden endpoints stay forbidden.
+     * Replaces the operator's policy and revalidates the applications that it may affect. The retention settings keep
+     * their startup values, and forbidden endpoints stay forbidden.
      */
     public boolean policy(RegistryPolicy next) {
         return update(planner.policy().with(next));
@@ -411,8 +412,8 @@ public final class Registry {
     }
 
     /**
-     * Returns the absent backends whose endpoints are still in use. A newly joined load balancer cannot discover these
-     * backends on its own.
+     * Returns the backends that have left the cluster but whose endpoints still get requests. A newly joined load
+     * balancer must be told about them, because it cannot discover them itself.
      */
     public List<SavedBackend> awayInUse() {
         if (sources().away().isEmpty()) {
@@ -435,8 +436,9 @@ public final class Registry {
     }
 
     /**
-     * Removes a backend's loopback source address before the backend is sent to other load balancers. A peer would
-     * otherwise conclude that the backend runs on the peer's own host, and would accept its loopback endpoints.
+     * Prepares a backend's record for sending to other load balancers. If the backend connected to us over loopback,
+     * that address is removed. A peer would otherwise take the backend for a local process, and let it announce the
+     * peer's own loopback ports.
      */
     private static SavedBackend forOtherHosts(SavedBackend saved) {
         boolean onlyHere =
@@ -501,7 +503,7 @@ public final class Registry {
         return known.isAway() ? 2 : plan().refusalsOf(known).isEmpty() ? 1 : 3;
     }
 
-    /** Removes absent backends and remembered applications that have expired, and refreshes this host's addresses. */
+    /** Forgets backends and applications that have been gone for too long, and refreshes this host's addresses. */
     public boolean expire() {
         boolean changed = record(currentPlanner().expire() | (limitedWaitEnd.isPresent() && !limitedMembersWait()));
         Moment now = now();
@@ -550,14 +552,14 @@ public final class Registry {
         return sources().members().collect(Collectors.toMap(Source::handle, MemberSource::name));
     }
 
-    /** Returns the number of applications, including remembered applications. */
+    /** Returns the number of applications, including stopped ones whose routes are still reserved. */
     public int applicationCount() {
         return applications().applications().size();
     }
 
     /**
-     * Returns the estimated heap usage of all applications, including static and remembered applications. The estimate
-     * adds 50% for traffic history and announcements.
+     * Returns the estimated heap usage of all applications, including static backends and recently stopped
+     * applications. The estimate adds 50% for traffic history and announcements.
      */
     public long heapBytes() {
         return plan().heapBytes() * 3 / 2;
@@ -569,15 +571,15 @@ public final class Registry {
     }
 
     /**
-     * Returns the hosts for which a certificate may be ordered, each mapped to its owner's rights. Only hosts whose TLS
-     * is terminated here qualify. Wildcards other than {@code *} are included. Members with join tokens have a quota of
-     * names, and names beyond it are excluded.
+     * Returns the hosts for which a certificate may be ordered, each with the rights of the tenant or operator that
+     * serves it. These are the hosts whose TLS is terminated here, including wildcards other than {@code *}. Hosts
+     * beyond a tenant's quota are omitted.
      */
     public Map<String, Claims> certificateHosts() {
         return plan().certificateHosts();
     }
 
-    /** Returns the upstreams that the spec serves, for announcing to parent load balancers. */
+    /** Returns the applications to announce to parent load balancers, with their routes and endpoints. */
     public List<ExportedUpstream> served() {
         return plan().served();
     }
@@ -659,8 +661,8 @@ public final class Registry {
     }
 
     /**
-     * Finishes handling an event, and returns {@code changed}. Discards the cached plan if {@code changed} is true, and
-     * notifies the listener if the records of blocked routes may have changed.
+     * Discards the cached plan if {@code changed} is true, and returns {@code changed}. Also notifies the listener if
+     * the list of routes to block may have changed.
      */
     private boolean record(boolean changed) {
         if (changed) {

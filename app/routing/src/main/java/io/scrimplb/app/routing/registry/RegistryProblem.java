@@ -151,7 +151,7 @@ public enum RegistryProblem implements ProblemCode {
             "No certificate is ordered for {domain}, because members with join tokens have too many names.",
             "Give them separate tokens, or configure a certificate file.")),
 
-    // Conflicts between sources that offer the same application.
+    // Conflicts between backends that announce the same application.
     ENDPOINT_PROTOCOLS_DIFFER(leftOut(
             "{source} offers the application with several protocols, and only {protocol} is used.",
             "Give all its endpoints the same protocol.")),
@@ -186,8 +186,8 @@ public enum RegistryProblem implements ProblemCode {
             "No version is allowed to receive requests, so clients get 503: {state}.",
             "Start a version that is allowed to receive requests, or promote one.")),
 
-    // Problems with the filters that protect an application. The two PROTECTED_UNTIL_* codes only say how to let an
-    // excluded endpoint serve. One of the next three codes is attached as the cause, and says why it was excluded.
+    // Problems with protective filters, such as passwords. An endpoint that lacks them is reported in two parts: a
+    // PROTECTED_UNTIL_* code gives the remedy, and one of the three codes after those gives the cause.
     PROTECTED_UNTIL_PROMOTED(leftOut("", "To apply this version's filters, run 'scrimp promote {name} {version}'.")),
     PROTECTED_UNTIL_REMOVED(leftOut("", "If the protected backends are gone for good, run 'scrimp remove {name}'.")),
     PROTECTION_DIFFERS(leftOut(
@@ -410,8 +410,10 @@ public enum RegistryProblem implements ProblemCode {
     }
 
     /**
-     * Defines a warning that an application's routes are blocked. It has a hint, which starts with {@code remedy}, but
-     * no message. The message comes from another problem that is attached as the cause.
+     * Defines a warning that an application's routes are blocked. Its message is empty, because the problem attached as
+     * its cause supplies the text.
+     *
+     * @param remedy the first words of the hint
      */
     private static Definition closed(String remedy) {
         String hint = remedy + " run 'scrimp remove {name}' to let other applications receive its requests.";

@@ -11,16 +11,16 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The offers that absent backends made for one application. Immutable.
+ * An application's endpoints on backends that have left the cluster. Immutable.
  *
  * <p>When a backend process dies, restarts or loses its network, the application behind it is probably still running.
- * Its offer therefore keeps serving until a present member replaces it. A canary, or a version waiting for its rollout,
- * does not count as a replacement.
+ * Its endpoints therefore keep getting requests until another backend replaces it. A canary, or a version waiting for
+ * its rollout, is not a replacement.
  *
- * @param all one offer per source, oldest first
- * @param needed the same as {@code all} while the application depends on these offers, otherwise empty
+ * @param all what each backend last announced, oldest first
+ * @param needed the same as {@code all} until a replacement has taken over, and then empty
  * @param inUse the reachable subset of {@code needed}
- * @param end when these offers will stop serving; empty until a replacement appears
+ * @param end when these endpoints will stop getting requests; empty until a replacement appears
  */
 record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Optional<Uptime> end) {
     static final RetainedOffers NONE = new RetainedOffers(List.of(), List.of(), List.of(), Optional.empty());
@@ -31,7 +31,7 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
      */
     static final Duration OVERLAP = Duration.ofSeconds(3);
 
-    /** Maximum number of retained offers per application. The oldest is evicted first. */
+    /** Maximum number of departed backends remembered per application. The oldest is evicted first. */
     static final int MAX_OFFERS = 64;
 
     boolean isEmpty() {
@@ -42,7 +42,7 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
         return all.stream().anyMatch(offer -> offer.source().equals(source));
     }
 
-    /** Adds an offer. Call {@link #settled} afterwards. */
+    /** Adds the endpoints of a backend that has just left the cluster. Call {@link #settled} afterwards. */
     RetainedOffers with(Offer offer) {
         List<Offer> next = new ArrayList<>(all);
         next.add(offer);
@@ -57,19 +57,19 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
     }
 
     /**
-     * Stops using the offers of absent backends. The offers are kept as a fallback, because the replacement backends
-     * may leave too.
+     * Returns a copy in which the departed backends get no more requests. They are still remembered, in case their
+     * replacements leave too.
      */
     RetainedOffers inReserve() {
         return new RetainedOffers(all, List.of(), List.of(), Optional.empty());
     }
 
     /**
-     * Decides which offers of absent backends to keep, and which of them should still receive requests.
+     * Decides which departed backends to remember, and which of them should still get requests.
      *
-     * @param present the application's accepted offers from members that are in the cluster
-     * @param heldBack tests whether a present offer cannot replace the absent backends, for example because it is only
-     *     a canary or has different filters
+     * @param present the application's backends that are still in the cluster
+     * @param heldBack tests whether one of those is unfit as a replacement, for example because it is only a canary or
+     *     has different filters
      */
     RetainedOffers settled(
             List<Offer> present, Predicate<Offer> heldBack, Set<InetSocketAddress> unreachable, Uptime now) {
@@ -79,9 +79,9 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
         List<Offer> successors = present.stream().filter(heldBack.negate()).toList();
         Set<InetSocketAddress> known = new HashSet<>();
         present.forEach(offer -> known.addAll(offer.endpoints()));
-        // Drop an absent backend's offer if a present member offers the same address. Also drop the offer if members
-        // with different token rights have taken over the application. Keeping the old routes could send those members
-        // requests that their tokens do not allow.
+        // Forget a departed backend if a current member announces the same address. Also forget it if someone with
+        // different token rights has taken over the application. Its old routes could otherwise send them requests for
+        // domains that their token does not allow.
         List<Offer> valid = all.stream()
                 .filter(offer -> Collections.disjoint(known, offer.endpoints())
                         && present.stream().allMatch(other -> offer.routes().isAllowedBy(other.rights()))

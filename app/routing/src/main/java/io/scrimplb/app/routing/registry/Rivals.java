@@ -17,21 +17,19 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The competitors for the routes of a protected application, which is one with filters such as a password or an allow
- * list. Immutable.
+ * Lists the applications and endpoints that must not take over when an application with protective filters stops.
+ * Immutable.
  *
- * <p>When a protected application stops, its routes are blocked (see {@link ClosedPath}) until a new definition
- * replaces it. A competitor that had been requesting those routes all along is not a deliberate replacement, and might
- * serve them without the protection. This record remembers such competitors, even across restarts, so that they can be
- * excluded.
+ * <p>Suppose two applications request {@code /admin}, and the one that has it requires a password. If it stops, the
+ * route is blocked (see {@link ClosedPath}) until a replacement is deployed. The second application must not be
+ * mistaken for that replacement, because it would serve the route without the password. It is therefore listed here in
+ * advance, and the list survives restarts.
  *
- * <p>Outdated containers need not be listed one by one. A container is excluded if it is older than the one recorded
- * for its owner in {@code containers} and has different filters.
- *
- * @param waiting the excluded competitors: other applications that request one of the routes, and conflicting offers
- *     under the application's own name
+ * @param waiting the excluded competitors: other applications that request one of the routes, and this application's
+ *     own endpoints that have conflicting filters or belong to another tenant
  * @param earlier names of other tenants' applications that had one of the routes first, and therefore keep it
- * @param containers the newest protected container of each owner, keyed by {@link Claims#tenant}
+ * @param containers the filters and age of each tenant's newest container, keyed by {@link Claims#tenant}. Older
+ *     containers with different filters are excluded without being listed
  */
 public record Rivals(
         @JsonInclude(NON_DEFAULT) List<Rival> waiting,
@@ -49,15 +47,15 @@ public record Rivals(
     private static final int MAX_MARKS_PER_DEFINITION = 4;
 
     /**
-     * A competitor that must not inherit an application's routes when that application stops. It is either another
-     * application, or a conflicting offer under the same name.
+     * Another application, or a conflicting endpoint of the same application, that must not take over the routes in an
+     * outage.
      */
     public sealed interface Rival extends Comparable<Rival> {
         /** Returns the form in which the rival is saved and sent to other load balancers. */
         String text();
 
         /**
-         * Parses the result of {@link #text}. Text that does not have the format of an excluded offer is treated as an
+         * Parses the result of {@link #text}, which is either the slash-separated description of an endpoint or just an
          * application name.
          */
         static Rival parse(String text) {
@@ -84,16 +82,15 @@ public record Rivals(
     }
 
     /**
-     * Identifies an offer that was excluded from its application because it has different filters or a different owner.
+     * Identifies an endpoint that gets no requests because it has the wrong filters or belongs to another tenant.
      *
-     * <p>An offer with different filters can be admitted later in two ways. The serving endpoints may switch to the
-     * same definition, which shows that the filter change is deliberate. Or a later rollout decision may select the
-     * offer's version.
+     * <p>An exclusion for filters ends once they turn out to be intended: either the active endpoint switches to the
+     * same definition, or an operator promotes the excluded version.
      *
-     * @param definition the excluded offer's {@link Offer#definitionHash}
-     * @param endpoints the excluded offer's {@link Offer#endpointsHash}
-     * @param inForce the serving offer's {@link Offer#endpointsHash}, or empty if the excluded offer has a different
-     *     owner
+     * @param definition the {@link Offer#definitionHash} of the excluded endpoint
+     * @param endpoints the {@link Offer#endpointsHash} of the excluded endpoint
+     * @param inForce the {@link Offer#endpointsHash} of the endpoint that was active at the time. Empty if the excluded
+     *     endpoint belongs to another tenant
      * @param decidedAt the value of {@link RolloutState#decidedAt} at the time of the exclusion
      */
     private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source)
@@ -139,25 +136,25 @@ public record Rivals(
                 latest);
     }
 
-    /** Returns true if nothing is recorded that could exclude an offer for the application. */
+    /** Returns true if no competitors and no containers are recorded, so that nothing can be excluded. */
     boolean isEmpty() {
         return waiting.isEmpty() && containers.isEmpty();
     }
 
     /**
-     * Returns a copy that merges in the container records of {@code other}. For each owner, the more recent record
-     * wins.
+     * Returns a copy that also has the {@code containers} of {@code other}. If both have a record for the same tenant,
+     * the more recent one wins.
      */
     Rivals withContainersOf(Rivals other) {
         return and(new Rivals(List.of(), List.of(), other.containers));
     }
 
     /**
-     * Returns a copy that remembers which containers now supply the application's filters. From then on, an older
-     * container of the same owner gets no requests if its filters differ.
+     * Returns a copy that remembers the filters of the containers now in use. From then on, older containers with
+     * different filters get no requests.
      *
-     * @param owner the rights of the tenant or operator that runs the containers
-     * @param present the filters of those containers, and the creation time of the newest one
+     * @param owner the tenant or operator that runs the containers. Nobody else's containers are affected
+     * @param present the filters, and the creation time of the newest container
      */
     Rivals withInForce(Claims owner, ContainerProtection present) {
         Map<String, ContainerProtection> next = new HashMap<>(containers);
@@ -166,9 +163,9 @@ public record Rivals(
     }
 
     /**
-     * Checks whether the endpoint {@code entry} runs in an outdated container, meaning that a newer container of the
-     * same owner has protected the application with different filters. Returns the record of that newer container, or
-     * empty if the endpoint is not outdated.
+     * If the container behind {@code entry} has been superseded by one with different filters, returns the newer
+     * container's filters and creation time. Otherwise returns empty. Only containers of the same tenant or operator
+     * are compared.
      */
     Optional<ContainerProtection> newerThan(Offer entry) {
         Offer.Container container = entry.terms().container();
@@ -199,30 +196,26 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy that bars {@code rival} from serving the application, because its filters differ from the active
-     * ones.
+     * Returns a copy that excludes the endpoint {@code rival} because its filters differ from the application's.
      *
-     * @param inForce the offer that supplies the active filters
-     * @param decidedAt the time of the latest rollout decision. An operator can lift the bar by selecting the rival's
-     *     version after that time
+     * @param inForce the endpoint whose filters the application uses
+     * @param decidedAt the time of the operator's latest rollout decision. Promoting the endpoint's version after that
+     *     time ends the exclusion
      */
     Rivals withWaiting(Offer rival, Offer inForce, long decidedAt) {
         boolean hasRoom = marksOf(rival).count() < MAX_MARKS_PER_DEFINITION;
         return hasRoom ? with(new Mark(rival, inForce.endpointsHash(), decidedAt)) : this;
     }
 
-    /**
-     * Returns a copy that bars {@code rival} from serving the application, because it comes from someone other than the
-     * application's owner.
-     */
+    /** Returns a copy that excludes the endpoints of {@code rival} because they belong to another tenant. */
     Rivals withForeign(Offer rival) {
         return keepsOut(rival) ? this : with(new Mark(rival, "", 0));
     }
 
     /**
-     * Returns whether {@code offer} is barred from serving the application. It is barred if it was recorded as coming
-     * from another owner, or if all its endpoints have filters that were found to be outdated or conflicting. Offers
-     * are recognized by their definition, so a new address, version or source does not lift the bar.
+     * Returns whether all endpoints of {@code offer} are excluded, because they have the wrong filters or belong to
+     * another tenant. They are recognized by their routes and settings, so moving to another address, version or
+     * backend does not help.
      */
     boolean keepsOut(Offer offer) {
         return !isEmpty()
@@ -231,15 +224,14 @@ public record Rivals(
                                 .allMatch(entry -> leftOutAfter(entry).isPresent()));
     }
 
-    /** Returns whether an offer was excluded because it has a different owner. */
+    /** Returns whether {@code offer} was excluded because it belongs to another tenant. */
     boolean isForeign(Offer offer) {
         return marksOf(offer).anyMatch(Mark::isForeign);
     }
 
     /**
-     * Returns the time after which an operator must have selected the version of {@code entry} to let this barred
-     * endpoint serve. This is the value that {@link RolloutState#decidedAt} had when the endpoint was last barred.
-     * Returns empty if the endpoint is not barred.
+     * Returns the rollout timestamp ({@link RolloutState#decidedAt}) at which the endpoint {@code entry} was excluded,
+     * or empty if it is not excluded. Only a later decision, such as a promotion, can admit it again.
      */
     OptionalLong leftOutAfter(Offer entry) {
         Optional<ContainerProtection> newer = newerThan(entry);
@@ -252,9 +244,10 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy that no longer bars the endpoints in {@code entries} whose version an operator has since selected,
-     * for example with {@code scrimp promote}. Selecting a version counts as approving its filters. Offers from another
-     * owner stay barred.
+     * Returns a copy that readmits excluded endpoints whose version an operator has since approved, for example with
+     * {@code scrimp promote}. Approving a version also approves its filters. Another tenant's endpoints stay excluded.
+     *
+     * @param entries the application's endpoints
      */
     Rivals withoutAskedFor(Collection<Offer> entries, RolloutState decisions) {
         Map<String, ContainerProtection> kept = new HashMap<>(containers);
@@ -272,8 +265,8 @@ public record Rivals(
     }
 
     /**
-     * Returns whether {@code offer} shows that the application's owner now wants a definition that was barred earlier.
-     * It does if the very endpoints that served the application at that time now announce the barred definition.
+     * Returns whether {@code offer} is a deliberate switch to filters that were rejected earlier. For example, endpoint
+     * B was excluded because its filters differed from A's, and now A itself announces B's definition.
      */
     private boolean isAdoptedBy(Offer offer) {
         return !offer.endpoints().isEmpty()
@@ -281,13 +274,14 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy without the exclusions that the current {@code offers} make obsolete. A definition need no longer
-     * be excluded in two cases:
+     * Returns a copy without obsolete exclusions. An endpoint's exclusion is obsolete in two cases:
      *
      * <ul>
-     * <li>The endpoints that were serving the application have {@linkplain #isAdoptedBy switched} to it.
-     * <li>Its source now announces a different definition, and no other source announces the old one.
+     * <li>The active endpoint has {@linkplain #isAdoptedBy switched} to the same routes and settings.
+     * <li>The excluded endpoint has been reconfigured, and no other endpoint has its old definition.
      * </ul>
+     *
+     * @param offers the application's current endpoints
      */
     Rivals withoutSettled(Collection<Offer> offers) {
         return without(mark -> {
@@ -298,7 +292,7 @@ public record Rivals(
         });
     }
 
-    /** Returns a copy in which the definition of the given offer is no longer excluded. */
+    /** Returns a copy that readmits all endpoints with the same routes and settings as {@code offer}. */
     Rivals without(Offer offer) {
         return without(mark -> mark.hasDefinitionOf(offer));
     }

@@ -63,7 +63,7 @@ final class RouteAssignment {
     private final List<PassthroughSpec> passthroughs = new ArrayList<>();
     /** The routes that applications requested but did not get, by application name and reason. */
     private final Map<String, Map<Obstacle, Loss>> losses = new HashMap<>();
-    /** Lazily filled cache of the reasons for rejecting tenants' claims. */
+    /** Caches whether each tenant's request for a host is rejected, and why. */
     private final Map<ClaimOnHost, Optional<Obstacle>> refusals = new HashMap<>();
 
     /**
@@ -93,7 +93,10 @@ final class RouteAssignment {
     /** The wildcard hosts that tenants request, such as {@code *.example.com} or {@code *}. */
     private final Set<String> limitedWildcards = new HashSet<>();
 
-    /** The claims on wildcard hosts. This small map speeds up the lookup of the wildcards that cover each host. */
+    /**
+     * The routes requested on wildcard hosts. They are looked up for many hosts, which is faster in this small map than
+     * in the full table.
+     */
     private final Map<String, List<RouteClaim>> wildcards = new HashMap<>();
 
     private RouteAssignment(
@@ -238,8 +241,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Maps each host whose TLS is terminated here to the rights of the host's owner. If tenants share a host with the
-     * operator, the rights are unlimited.
+     * Maps each host whose TLS is terminated here to the token rights of the tenant that serves it. If the operator
+     * serves any part of the host, the rights are unlimited.
      */
     Map<String, Claims> rightsByHost() {
         Map<String, Claims> rights = new HashMap<>();
@@ -356,8 +359,8 @@ final class RouteAssignment {
                         && other.paths().contains("/")
                         && claims.port(other).forwards(other.kind(), above)
                         && refusal(above, other).isEmpty()) {
-                    // Nothing needs blocking on this port. This wildcard may serve the host and covers all paths, so no
-                    // request falls through to a wider wildcard.
+                    // This wildcard is allowed to serve the host, and it takes all paths. No request on this port can
+                    // fall through to a wider wildcard, so no 404 route is needed.
                     settled.add(other.port());
                 }
             }
@@ -375,11 +378,11 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns the paths of {@code claim} that its application gets on {@code host}, and records why it does not get the
-     * others.
+     * Decides which of the paths requested in {@code claim} are granted on {@code host}, and returns them. Records a
+     * reason for each path that is denied.
      *
-     * @param admitted all claims on the host that were not rejected
-     * @param holders the application to which each port and path of the host has been assigned so far
+     * @param admitted all valid requests for routes on the host
+     * @param holders the routes of the host that are already assigned, each with its application
      */
     private List<String> granted(
             String host, RouteClaim claim, List<RouteClaim> admitted, Map<PortPath, String> holders) {
@@ -402,9 +405,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns {@code paths} without those that the application behind {@code claim} is barred from taking over. For
-     * example, an application that competed for a password-protected {@code /admin} must not inherit that path when the
-     * protected application stops; see {@link Rivals}.
+     * Removes from {@code paths} those that are reserved for an application with protective filters. For example, when
+     * a password-protected application at {@code /admin} stops, a competitor for that path must not inherit it; see
+     * {@link Rivals}.
      */
     private List<String> withoutClosed(String host, RouteClaim claim, List<String> paths, List<RouteClaim> admitted) {
         Set<ClosedPaths.Key> entries = obstacles.get(claim.claimant().application());
@@ -505,8 +508,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns why a claim is rejected, or empty if it is allowed. Only tenants' claims can be rejected, except on the
-     * console's host.
+     * Returns why the application behind {@code claim} may not use {@code host}, or empty if it may. The operator's
+     * applications may use every host except the console's.
      */
     private Optional<Obstacle> refusal(String host, RouteClaim claim) {
         if (console.isPresent() && console.get().equals(host)) {
@@ -557,9 +560,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns whether the tenant behind {@code claim} must leave {@code host} to the owner of {@code other}. Between
-     * tenants, the token that matches the host more specifically wins. Against the operator, the tenant wins only if
-     * its token is more specific than {@code above}.
+     * Returns whether a tenant's {@code claim} on {@code host} loses to {@code other}. Between tenants, the more
+     * specific token wins, so {@code shop.example.com} beats {@code *.example.com}. Against the operator, the tenant's
+     * token must be more specific than {@code above}.
      *
      * @param above the host that {@code other} requests, which is either {@code host} or a wildcard that covers it
      */

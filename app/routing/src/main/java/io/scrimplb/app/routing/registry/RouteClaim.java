@@ -15,7 +15,10 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
         return ListenPort.of(port, kind);
     }
 
-    /** Returns whether another claim has the same port, owner and rank, so that only age determines their priority. */
+    /**
+     * Returns whether {@code other} has the same port, rank and token rights. Between such claims, the earlier one
+     * wins.
+     */
     boolean isPeerOf(RouteClaim other) {
         return listenPort().equals(other.listenPort())
                 && claimant.rank() == other.claimant.rank()

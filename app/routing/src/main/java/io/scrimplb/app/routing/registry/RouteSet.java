@@ -84,9 +84,9 @@ final class RouteSet {
     }
 
     /**
-     * Returns the union of both route sets, or empty if one route set cannot represent it. A route set has a single
-     * port and combines each of its hosts with each of its paths. It must also stay within the limits for one announced
-     * application.
+     * Returns the union of this set and {@code other}, or empty if they cannot be merged. They need the same port and
+     * kind, and either the same hosts or the same paths. The union must also stay within the domain and path limits for
+     * one application.
      */
     Optional<RouteSet> with(RouteSet other) {
         if (equals(other) || other.isEmpty() || isEmpty()) {

@@ -7,7 +7,10 @@ import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Something that offers applications: the configuration, a lease, or a member of the cluster. Immutable. */
+/**
+ * Where the load balancer learns about applications: from its configuration, from a cluster member, or from a lease (a
+ * server registered through the admin API). Immutable.
+ */
 sealed interface Source permits Source.Configuration, Source.Announcer {
 
     /** Returns the unique name under which the source appears in the spec and in the status. */
@@ -32,17 +35,20 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
         }
 
         /**
-         * Returns the source name that {@link ClosedPaths} uses for one static backend. Each static backend is a
-         * separate source there, so that it can be updated without the others.
+         * Returns the key under which {@link ClosedPaths} tracks one static backend. Each has its own key, so that it
+         * can be updated without the others.
          */
         static String handleOf(String backend) {
             return Offer.STATIC + '/' + backend;
         }
     }
 
-    /** A source whose applications are checked against its rights, the operator's policy and the quotas. */
+    /**
+     * A cluster member or a lease. Unlike static backends, its applications are checked against its token, the
+     * operator's policy and the quotas.
+     */
     sealed interface Announcer extends Source permits Lease, MemberSource {
-        /** Returns the address that the source reports for itself, which has not been verified. */
+        /** Returns the address that the member or lease reports for itself, which has not been verified. */
         @Nullable
         InetAddress address();
 
@@ -50,11 +56,13 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
         @Nullable
         Announcement announcement();
 
-        /** Returns the source's verified rights and address, or null before its first announcement. */
+        /**
+         * Returns the verified token rights and address of the member or lease, or null before its first announcement.
+         */
         @Nullable
         MemberFacts facts();
 
-        /** Returns whether the source has left the cluster, so that its announcement may be out of date. */
+        /** Returns whether this is a backend that has left the cluster, so that its announcement may be out of date. */
         default boolean isAway() {
             return false;
         }

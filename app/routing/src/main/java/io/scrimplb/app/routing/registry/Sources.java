@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of all sources that offer applications. It only records their announcements, and the {@link Planner}
- * decides which parts are accepted. The table is immutable. A change returns a new table that shares the unchanged
- * rows, or the same table if nothing has changed.
+ * Lists the cluster members, leases and static backends, with the applications that each announces. Nothing is
+ * validated here; the {@link Planner} does that. The table is immutable. A change returns a new table that shares the
+ * unchanged rows, or the same table if nothing has changed.
  */
 final class Sources {
     /**
@@ -32,13 +32,13 @@ final class Sources {
     static final Sources NONE = new Sources(Map.of(Offer.STATIC, Source.Configuration.EMPTY), Map.of());
 
     /**
-     * The ways in which a source can be removed deliberately. When a source disappears in any other way, its routes
-     * stay reserved for a while.
+     * Why a backend or lease was removed deliberately, which releases its routes at once. If it merely disappears, its
+     * routes stay reserved for a while.
      */
     enum Ending {
-        /** The owner has removed the offers. */
+        /** A user has deleted it. */
         DELETED,
-        /** The credential used to announce the offers is no longer valid. */
+        /** Its credential, such as a join token, is no longer valid. */
         REVOKED
     }
 
@@ -105,10 +105,7 @@ final class Sources {
         return (Source.Configuration) Objects.requireNonNull(rows.get(Offer.STATIC));
     }
 
-    /**
-     * Returns the sources that were deleted or revoked by the change that produced this table, keyed by handle. Earlier
-     * changes are not included.
-     */
+    /** Returns the backends and leases that the most recent change deleted or revoked, keyed by handle. */
     Map<String, Ending> endings() {
         return Collections.unmodifiableMap(endings);
     }
@@ -136,7 +133,7 @@ final class Sources {
     }
 
     /**
-     * Returns a table without the sources whose credentials were revoked. A member that is still in the cluster stays
+     * Returns a table without the {@code revoked} backends and leases. A backend that is still in the cluster stays
      * listed until it leaves, but loses its applications.
      */
     Sources withoutRevoked(List<Source.Announcer> revoked) {
@@ -160,7 +157,10 @@ final class Sources {
                         List.copyOf(backends), complete, configuration().unreadable()));
     }
 
-    /** Adds this process, which may announce its own applications before the first view. */
+    /**
+     * Adds this load balancer as a member, so that it can announce the applications on its own machine before it has
+     * joined the cluster.
+     */
     Sources withSelf(Member self) {
         return find(self) == null ? with(newMember(self, true, rows)) : this;
     }
@@ -225,15 +225,15 @@ final class Sources {
             return this;
         }
         MemberSource next = known.withAnnouncement(announcement, facts);
-        // A restarted backend joins as a new member, so remove what its old process left behind. The two are matched by
-        // address. Try again whenever the verified facts change, because a backend that first connects through a tunnel
-        // reveals its address only later.
+        // A restarted backend joins as a new member, so remove the member for its old process, which is found by
+        // address. Repeat this whenever 'facts' changes, because a backend that connects through a tunnel reveals its
+        // address only later.
         return facts.equals(known.facts()) ? with(next) : with(next).withoutPreviousRunOf(next);
     }
 
     /**
-     * Removes the entry that a restarted backend's old process left behind. An absent backend is taken to be that
-     * process if it was on the same host and shares a port with {@code fresh}.
+     * If {@code fresh} is a restarted backend, removes the member that represents its old process. The old process is
+     * recognized by its host and application ports.
      *
      * <p>Does nothing if several backends run on that host, because it is then unclear which one has restarted.
      */
@@ -270,8 +270,8 @@ final class Sources {
     Sources withAway(SavedBackend saved, Uptime now, Uptime until) {
         MemberSource known = find(saved.member());
         if (known != null) {
-            // The backend is already known. Use the saved record only if it supplies a missing verified address. The
-            // address is missing if the backend left without ever connecting to this load balancer.
+            // We already know this backend. If it left without ever connecting to us, though, we lack its verified
+            // address. In that case, use the saved record.
             boolean proves = known.isAway() && !hasAddress(known.facts()) && hasAddress(saved.facts());
             return proves ? with(known.withAnnouncement(saved.announcement(), saved.facts())) : this;
         }

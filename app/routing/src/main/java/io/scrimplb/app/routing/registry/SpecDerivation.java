@@ -41,7 +41,10 @@ import java.util.stream.Collectors;
  */
 final class SpecDerivation {
 
-    /** The upstreams that reject HTTP requests and TLS connections for closed routes. See {@link ClosedPaths}. */
+    /**
+     * The upstreams behind blocked routes. One answers HTTP requests with 503, and the other rejects TLS connections.
+     * See {@link ClosedPaths}.
+     */
     private static final List<UpstreamSpec> CLOSED = List.of(
             UpstreamSpec.local(
                     RouteAssignment.CLOSED, new RespondSpec(503, "", RespondSpec.PLAIN_TEXT, "this path is closed\n")),

@@ -11,12 +11,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decides which offers may serve an application when several tenants offer that application with different tokens.
+ * Decides which backends get requests when tenants with different tokens announce the same application.
  *
- * <p>An endpoint receives requests for all routes of its application, including routes that other offers claimed. The
- * endpoint's token must therefore allow every route.
+ * <p>A backend gets requests for all of the application's routes, including those that other backends added. Its token
+ * must therefore allow every one of them.
  *
- * <p>A more specific token also takes precedence, as in {@link RouteAssignment}. While a tenant offers {@code
+ * <p>A more specific token also takes precedence, as in {@link RouteAssignment}. While a tenant serves {@code
  * shop.example.com} with a token for exactly that host, a tenant with a token for {@code *.example.com} must wait.
  */
 final class TokenSharing {
@@ -33,8 +33,8 @@ final class TokenSharing {
         }
 
         /**
-         * Returns whether this tenant must give way to the tenant {@code other}. It must if {@code other} has the more
-         * specific token for one of the hosts that {@code other} requests.
+         * Returns whether the tenant {@code other} takes precedence, because its token matches one of its hosts more
+         * specifically than this tenant's token does.
          */
         private boolean yieldsTo(Party other) {
             return !rights.unlimited()
@@ -49,11 +49,11 @@ final class TokenSharing {
     }
 
     /**
-     * Returns the sources whose tokens do not entitle them to serve the application.
+     * Finds the backends whose tokens do not entitle them to serve the application.
      *
-     * @param offers all offers that use the application's protocol
+     * @param offers the announcements of all backends that use the application's protocol
      * @param remembered the routes still reserved for the operator's backends that have left
-     * @return the sources of the offers that must be excluded
+     * @return the handles of the backends to exclude
      */
     static Set<String> excluded(Collection<Offer> offers, Collection<RouteClaim.Request> remembered) {
         if (offers.stream().allMatch(offer -> offer.rights().unlimited())) {

@@ -29,9 +29,9 @@ public record OfferedVersion(
         RolloutSettings settings,
         OptionalLong leftOutAfter) {
     /**
-     * Sorts the most cautious rollout settings first, so that all load balancers pick the same ones when a version's
-     * endpoints disagree. Settings with {@code gate}, which keeps incompatible versions apart, come first, followed by
-     * settings with a canary.
+     * Sorts rollout settings from most to least cautious. If the endpoints of a version disagree, every load balancer
+     * uses the most cautious settings. Keeping incompatible versions apart ({@code gate}) counts most, followed by
+     * having a canary.
      */
     private static final Comparator<RolloutSettings> CAUTIOUS = Comparator.comparing(
                     (RolloutSettings one) -> !one.gate())
@@ -81,8 +81,8 @@ public record OfferedVersion(
     }
 
     /**
-     * Combines two groups of endpoints that run the same version. If only one group needs an operator's approval to get
-     * requests, that group is ignored.
+     * Combines two groups of endpoints that run the same version. If one group is excluded for having the wrong filters
+     * and the other is not, only the usable group is returned.
      */
     private OfferedVersion join(OfferedVersion other) {
         if (leftOutAfter.isPresent() != other.leftOutAfter.isPresent()) {

@@ -19,13 +19,13 @@ final class PeerReports {
     static final Duration LIFETIME = Duration.ofSeconds(15);
 
     /**
-     * For how long after a successful response this load balancer tells its peers that the application is answering.
+     * How long one successful response counts as proof that the application is up, in reports to other load balancers.
      */
     static final Duration ANSWERING = Duration.ofSeconds(5);
 
     /**
-     * How long to wait for the other load balancers to confirm an outage before failing over to another version.
-     * Meanwhile, they test whether the versions in use still respond to them, and client requests are queued here.
+     * How long to delay a failover to another version, so that the other load balancers can check whether the current
+     * version is really down. Client requests are queued in the meantime.
      */
     static final Duration DOUBT = Duration.ofSeconds(2);
 
@@ -44,12 +44,13 @@ final class PeerReports {
     private Duration sinceProbe = PROBE_PAUSE;
 
     /**
-     * The parts of the peers' reports that affect the rollout plan.
+     * What the other load balancers report about the application.
      *
      * @param serving for each peer, the versions to which it sends requests
-     * @param onlyUnreachable whether an outage seen here is only a local network problem, because a peer still gets
-     *     responses
-     * @param mayAnswerElsewhere whether a peer gets responses, or still has time to report that it does
+     * @param onlyUnreachable true if the application looks down from here but still answers a peer, which points to a
+     *     local network problem
+     * @param mayAnswerElsewhere true if the application answers a peer, or if we are still waiting to hear whether it
+     *     does
      */
     record Summary(List<List<ApplicationVersion>> serving, boolean onlyUnreachable, boolean mayAnswerElsewhere) {
         boolean serves(ApplicationVersion version) {
@@ -90,9 +91,8 @@ final class PeerReports {
         reports.replaceAll(
                 (id, old) -> new Report(old.serving(), old.reach(), old.age().plus(elapsed)));
         reports.values().removeIf(report -> report.age().compareTo(LIFETIME) >= 0);
-        // Check whether the versions in use still respond, but only if the result is needed. There are two cases: a
-        // peer has reported an outage and wants it confirmed, or there are several versions, so a failover would have
-        // to be agreed with the peers.
+        // Check whether the application still responds only if the peers need to know. They do if one of them has
+        // reported an outage, or if there is another version to fail over to.
         boolean matters = isReported(Reach.STOPPED)
                 || (!reports.isEmpty() && !plan.split().groups().isEmpty());
         List<ApplicationVersion> serving = matters ? plan.serving() : List.of();
@@ -121,16 +121,16 @@ final class PeerReports {
     }
 
     /**
-     * Returns whether a peer disagrees with this load balancer about whether the versions in use are down. While that
-     * lasts, the local report is resent on every tick, in case it was lost.
+     * Returns whether the application looks down from here but not from a peer, or the other way round. While they
+     * disagree, our report is resent on every tick, in case it was lost.
      */
     boolean isInDoubt() {
         return reports.values().stream().anyMatch(report -> (report.reach() == Reach.STOPPED) != stopped);
     }
 
     /**
-     * Returns whether the versions to which this load balancer sends requests are answering, are down, or have not been
-     * heard from recently.
+     * Returns how the application looks from this load balancer: answering, down or unknown. Only the versions that get
+     * requests are considered.
      */
     Reach here() {
         return stopped ? Reach.STOPPED : silentFor.compareTo(ANSWERING) < 0 ? Reach.ANSWERING : Reach.UNKNOWN;

@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 /** One load balancer's view of the rollout of one application. Not thread-safe. */
 final class Rollout {
     /**
-     * How long the current version may be missing before its substitute is recorded as the new current version. Without
-     * this delay, a restart of all backends would promote whichever version came up first.
+     * How long to wait for the current version to come back before a failover to another version becomes permanent.
+     * Without this delay, restarting all backends would promote whichever version came up first.
      */
     static final Duration GRACE = Duration.ofSeconds(15);
 
     /**
-     * How long rollout state outlives the endpoints that it describes. After this time without endpoints, a canary
-     * loses the steps that it has passed. An application without endpoints is forgotten too, unless a decision such as
-     * a rollback is recorded for it.
+     * How long rollout progress is kept after the endpoints have gone. A canary that returns later starts again from
+     * its first step. An application that is gone this long is forgotten, unless it has a recorded decision such as a
+     * rollback.
      */
     static final Duration FORGET = Duration.ofMinutes(10);
 
@@ -43,23 +43,26 @@ final class Rollout {
     private final PeerReports reports = new PeerReports();
 
     /**
-     * How long the current version recorded in {@code state} has been either a mere guess, or different from the
-     * version actually in use.
+     * How long the main version has been provisional, because it was guessed or is filling in for a version that
+     * stopped. After a delay, it is recorded in {@code state} as the current version.
      */
     private Duration unsure = Duration.ZERO;
 
-    /** How long a canary that has passed at least one step has been without endpoints. */
+    /**
+     * How long the canary has had no endpoints. Counted only once it has passed a rollout step, and so has progress to
+     * lose.
+     */
     private Duration canaryMissing = Duration.ZERO;
 
     /**
-     * Whether the version that {@code state} names as current has ever had an endpoint on this load balancer. If not,
-     * the state may come from an outdated file, and a peer's choice is more credible.
+     * Whether this load balancer has ever seen an endpoint of the current version. If not, {@code state} may come from
+     * an outdated file, so a peer's view of the current version is preferred.
      */
     private boolean confirmed;
 
     /**
-     * Whether this load balancer has just joined and is waiting to learn which versions its peers use. Until then, it
-     * sends no requests to a version that was not already getting them.
+     * True while this newly joined load balancer waits to hear which versions its peers use. It does not start using
+     * any new version during that time.
      */
     private boolean asking;
 
@@ -169,9 +172,9 @@ final class Rollout {
         news |= before != reports.here() || reports.isInDoubt();
         if (isUnsure()) {
             unsure = unsure.plus(elapsed);
-            // After a delay, record the version in use as the current one. A short delay lets load balancers that chose
-            // differently agree quickly. Use the long delay if an operator has put this version on hold, and it gets
-            // requests only because no other version is running.
+            // Make the version in use the official current version after a short delay, so that all load balancers soon
+            // agree. Wait much longer if an operator has put it on hold, because it then gets requests only for lack of
+            // an alternative.
             boolean held = offered.size() == 1 && state.isMarked(plan.current(), Mark.Kind.HELD);
             if (unsure.compareTo(held ? FORGET : GRACE) >= 0) {
                 change(state.takenOverBy(plan.current(), now));
@@ -238,8 +241,8 @@ final class Rollout {
     }
 
     /**
-     * Returns whether it is time to probe the application. A peer that gets no more responses from it needs to know
-     * whether this load balancer still does.
+     * Returns whether it is time to send the application a test request, to verify an outage that another load balancer
+     * has reported.
      */
     boolean isProbeDue() {
         return reports.isProbeDue();
@@ -258,16 +261,19 @@ final class Rollout {
         }
     }
 
-    /** Resolves a conflict between the local and a peer's choice of the current version. */
+    /**
+     * Decides which version is current when this load balancer and a peer disagree.
+     *
+     * @param other the peer's choice
+     */
     private Choice choose(Choice other, RolloutState merged) {
         Choice own = state.choice();
         boolean better = Choice.BETTER.compare(other, own) > 0;
         Choice winner = better ? other : own;
         Choice loser = better ? own : other;
         if (winner.at() != loser.at()) {
-            // The more recent promotion or rollback normally wins. However, the version that it chose may also have
-            // been put on hold or rolled back. In that case, use the older choice if its version is still usable,
-            // unless that choice was only a guess.
+            // The later promotion or rollback normally wins. But if its version is on hold or rolled back, fall back to
+            // the earlier choice. That choice must be running and usable, and must not be a mere guess.
             boolean overruled = loser.since() != RolloutState.GUESSED
                     && isStopped(winner, merged)
                     && !isStopped(loser, merged)
@@ -275,9 +281,8 @@ final class Rollout {
             return overruled ? new Choice(loser.version(), winner.at() + 1, loser.since()) : winner;
         }
         if (better) {
-            // The peer's choice ranks higher, so normally adopt it. Keep ours if only our version is usable, because
-            // the peer may not have noticed yet that its version has stopped. If it is running after all, the peer's
-            // next report corrects this.
+            // Adopt the peer's choice, which takes precedence, unless its version is unusable and ours works. The peer
+            // may not have noticed yet that its version has stopped. If we are wrong, its next report corrects us.
             return canServe(other, merged) || !canServe(own, merged) || state.isGuess() ? other : own;
         }
         return !confirmed && canServe(other, merged) && other.since() != RolloutState.GUESSED ? other : own;
@@ -325,8 +330,8 @@ final class Rollout {
         remembered.put(state.current().text(), VersionState.RECENT);
         Stream.concat(state.marks().keySet().stream(), state.rollBacks().keySet().stream())
                 .forEach(version -> state.mark(version)
-                        // The code below reports a version on hold as REPLACED. Skip that while the version is running,
-                        // because it may be a canary that still gets its percentage of the clients.
+                        // Skip a version that is on hold but still running. It would be reported as REPLACED below,
+                        // although it may be a canary that still gets requests.
                         .filter(mark -> mark.kind() != Mark.Kind.HELD
                                 || plan.entry(version).isEmpty())
                         .ifPresent(mark -> remembered.put(

@@ -68,9 +68,8 @@ public enum RolloutAction {
     }
 
     /**
-     * Returns a state in which {@code version} is no longer on hold, replaced or rolled back. The cancellation is
-     * recorded even if no such decision is known here, because another load balancer may have one that must be
-     * overridden.
+     * Returns a state in which {@code version} is no longer on hold, replaced or rolled back. Tombstones are always
+     * written, so that they also cancel decisions that only another load balancer knows about.
      */
     private static RolloutState resumed(RolloutState state, ApplicationVersion version, long at) {
         return state.withMark(version, lifted(at)).withRollBack(version, lifted(at));
@@ -130,8 +129,8 @@ public enum RolloutAction {
     }
 
     /**
-     * Returns a state in which another running version is current, because the current one is being rolled back. A
-     * version that was replaced by an earlier promotion is preferred.
+     * Chooses the version to return to when the current one is rolled back, and makes it current. It must be running. A
+     * version that was in use before an earlier promotion is preferred.
      */
     private static RolloutState returned(RolloutState state, RolloutPlan plan, long at, Instant now) throws Refused {
         ApplicationVersion current = plan.current();

@@ -26,7 +26,10 @@ public record RolloutMessage(
         this(application, state, List.of(), Reach.UNKNOWN, Optional.empty());
     }
 
-    /** Whether a load balancer gets responses from the versions to which it sends an application's requests. */
+    /**
+     * Whether the application is up, as seen from one load balancer. Only the versions that get requests are
+     * considered.
+     */
     public enum Reach {
         /** The versions have recently responded to a request. */
         ANSWERING,

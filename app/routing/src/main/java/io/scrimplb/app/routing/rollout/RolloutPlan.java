@@ -103,8 +103,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * Returns whether every running version is barred from getting requests until an operator intervenes, for example
-     * because all were rolled back.
+     * Returns whether versions are running but none of them may get requests, for example because all were rolled back.
+     * The brief wait for peers after startup does not count.
      */
     public boolean isBlocked() {
         return !versions.isEmpty()
@@ -121,8 +121,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * Returns whether this plan restricts the traffic to {@code version}, either to nothing or to a canary's
-     * percentage. Returns false for an unknown version.
+     * Returns whether {@code version} is only a canary, or normally gets no requests. Returns false for an unknown
+     * version.
      */
     public boolean holdsBack(ApplicationVersion version) {
         return entry(version)

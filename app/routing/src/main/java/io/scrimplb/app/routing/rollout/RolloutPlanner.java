@@ -72,16 +72,14 @@ final class RolloutPlanner {
                         Comparator.comparing((ApplicationVersion version) -> !version.equals(current))
                                 .thenComparing(successors(state, current))))
                 .forEach(planner::admit);
-        // Decide whether the proxy may fail over to a version that is kept in reserve. It must not while a peer can
-        // reach a version in use that is unreachable from here, or incompatible versions could get requests at the same
-        // time.
+        // Forbid failover to a reserve version if the active version is unreachable only from here. Other load
+        // balancers still use it, so failing over could put two incompatible versions in service at once.
         boolean standIns = !planner.admitted.removeIf(OfferedVersion::isElsewhere) && !elsewhere.onlyUnreachable();
         if (!planner.admitted.isEmpty()) {
             planner.divide();
         }
-        // The "pin" setting lets a client request a specific version. Disable it if no version is cleared to get
-        // requests. The application then uses the access filters of a reserve version, which may be weaker than those
-        // of the requested one.
+        // The "pin" setting lets a client ask for a specific version. Disable it while no version is active. The access
+        // filters then come from an inactive version, and may be too weak for the version that the client asks for.
         Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
         return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin);
     }
@@ -115,11 +113,11 @@ final class RolloutPlanner {
     private static Comparator<ApplicationVersion> heirs(
             RolloutState state, RolloutPlan before, Set<ApplicationVersion> servedElsewhere) {
         Set<ApplicationVersion> served = new HashSet<>(before.serving());
-        // The ordering normally sticks with this load balancer's previous choice. It must not if a peer uses a version
-        // that is not used here, or each would keep its own choice and they would never agree.
+        // Favour our previous choice only if the peers use no other versions than we do. Otherwise, each load balancer
+        // would stick to its own choice, and they would never agree.
         boolean agreed = !served.addAll(servedElsewhere);
-        // Rank unversioned endpoints last if a numbered version was serving. They are compatible with every version, so
-        // making them current would lose the record of which numbered version came first.
+        // If a numbered version was in use, avoid making unversioned endpoints current. They are compatible with
+        // everything, so we would lose track of which version newcomers must be compatible with.
         boolean versioned = before.versions().stream()
                 .anyMatch(entry -> entry.role() == Role.SERVING
                         && !entry.version().equals(ApplicationVersion.NONE)
@@ -198,8 +196,8 @@ final class RolloutPlanner {
     }
 
     /**
-     * Assigns a role to each version that may get requests: a regular version, a canary, or a spare for what the
-     * preferred version cannot take.
+     * Divides the traffic among the versions that may get requests. Each becomes a regular version, a canary, or a
+     * spare that takes only overflow.
      */
     private void divide() {
         admitted.sort(Comparator.comparing(OfferedVersion::version).reversed());

@@ -28,8 +28,8 @@ public record RolloutState(
         SortedMap<ApplicationVersion, Mark> marks,
         SortedMap<ApplicationVersion, Mark> rollBacks) {
     /**
-     * A special value of {@code Choice.since}, meaning that the current version is only a guess. The earlier time wins
-     * when load balancers compare their choices, so a guess loses to a real choice.
+     * The value of {@code Choice.since} when the current version is only a guess. It is the latest possible time, so a
+     * guess loses when load balancers compare whose version has been current longest.
      */
     static final long GUESSED = Long.MAX_VALUE;
 
@@ -49,18 +49,17 @@ public record RolloutState(
     public static final RolloutState UNKNOWN = first(ApplicationVersion.NONE, GUESSED);
 
     /**
-     * The choice of the current version, with which all other versions must be compatible.
+     * Which version is current, and since when. Other versions get requests only if they are compatible with it.
      *
-     * @param at the timestamp of the latest promotion or rollback that chose a version, or 0. It does not change when
-     *     another version takes over automatically
-     * @param since when the version became current, or {@link #GUESSED} if it was chosen only for being the lowest
+     * @param at when a promotion or rollback last set the current version, or 0. A failover does not change it
+     * @param since when the version became current, or {@link #GUESSED} if it was picked only for being the lowest
      *     known version
      */
     public record Choice(ApplicationVersion version, long at, long since) {
         /**
-         * Ranks two choices of the current version. The choice from the later promotion or rollback wins. On a tie, the
-         * version that has been current longer wins. This prevents a load balancer that lost contact with the current
-         * version, and failed over to another, from imposing its failover on the whole cluster.
+         * Decides who is right when load balancers disagree about the current version. The later promotion or rollback
+         * wins. On a tie, the version that has been current longer wins, so that one load balancer with a network
+         * problem cannot make the whole cluster fail over.
          */
         static final Comparator<Choice> BETTER = Comparator.comparingLong(Choice::at)
                 .thenComparing(Choice::since, Comparator.reverseOrder())
@@ -102,8 +101,8 @@ public record RolloutState(
 
     public RolloutState {
         marks = newest(marks, LATER_MARK);
-        // Limit the size of the map. First evict the LIFTED entries, which pile up because every manual promotion adds
-        // one. Then evict automatic rollbacks, so that a series of them cannot push out an operator's rollback.
+        // Limit the number of stored rollbacks. Evict the tombstones (LIFTED) first, because every manual promotion
+        // adds one. Evict automatic rollbacks next, so that they cannot push out one that an operator ordered.
         rollBacks = newest(
                 rollBacks,
                 Comparator.comparing(Mark::kind)

@@ -19,16 +19,16 @@ import java.util.stream.Stream;
 /** One load balancer's view of the rollouts of all applications. Not thread-safe, except for {@link #isActive}. */
 public final class Rollouts {
     /**
-     * Maximum number of applications whose rollout state is kept although this load balancer does not currently have
-     * them. At the limit, those with the most recent operator decisions are kept.
+     * Maximum number of rollouts kept for applications that no backend currently announces here. At the limit, those
+     * with the most recent operator decisions are kept.
      */
     static final int MAX_EXPECTED = 1_000;
 
     private final Map<String, Rollout> known = new HashMap<>();
 
     /**
-     * The applications that have rollout state in {@link #known} but are missing from this load balancer's registry,
-     * and how long each has been missing.
+     * For each rollout in {@link #known} whose application is not registered here, how long the application has been
+     * missing.
      */
     private final Map<String, Duration> expected = new HashMap<>();
 
@@ -89,8 +89,8 @@ public final class Rollouts {
     }
 
     /**
-     * Sets whether this load balancer has just joined and is waiting to learn which versions its peers use. Meanwhile,
-     * it sends no requests to a version that was not already getting them.
+     * Starts or ends the period in which a newly joined load balancer waits to hear which versions its peers use. It
+     * does not start using any new version during that time.
      *
      * @param waits true when the wait begins, false when it ends
      */

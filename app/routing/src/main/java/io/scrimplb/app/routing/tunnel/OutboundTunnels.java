@@ -101,7 +101,10 @@ public final class OutboundTunnels implements AutoCloseable {
         agent.follow(wanted);
     }
 
-    /** Returns whether a tunnel opened the given connection to an application. */
+    /**
+     * Returns whether this agent opened the TCP connection between the given addresses, to relay a tunnel stream to an
+     * application.
+     */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return agent.hasDialled(from, to);
     }

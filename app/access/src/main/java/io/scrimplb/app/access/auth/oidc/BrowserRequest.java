@@ -128,8 +128,8 @@ public final class BrowserRequest {
     }
 
     /**
-     * Returns the cookies that start with {@code beginning}, with that prefix removed. Over HTTPS, only {@code __Host-}
-     * cookies are considered.
+     * Finds up to {@code limit} cookies whose {@code name=value} text starts with {@code beginning}, and returns the
+     * rest of each text. Over HTTPS, the text must start with {@code __Host-} followed by {@code beginning}.
      */
     public List<String> cookies(String beginning, int limit) {
         String wanted = (secure ? HOST_ONLY : "") + beginning;

@@ -75,9 +75,9 @@ public record Discovery(
     }
 
     /**
-     * Reads an endpoint URL from the provider's discovery document. The URL must use HTTPS, unless both it and the
-     * issuer are on loopback. Checking the issuer too stops a remote provider from directing plaintext requests to this
-     * machine's local ports.
+     * Reads the URL in field {@code name} of the provider's discovery document. The URL must use HTTPS, except that a
+     * provider on this machine may use HTTP on a loopback address. A remote provider may not, because it could then
+     * make the load balancer send requests to local services.
      */
     private static URI url(JsonNode document, String name, URI issuer) throws IOException {
         try {

@@ -33,7 +33,10 @@ final class IdTokenValidator {
     /** How long keys are cached, which limits how long a withdrawn key is still accepted. */
     private static final Duration KEYS_LIFETIME = Duration.ofMinutes(10);
 
-    /** Minimum interval between fetches triggered by an unknown key. */
+    /**
+     * A token that no cached key can verify causes the provider's keys to be fetched again, in case they were rotated.
+     * This is the minimum interval between such fetches.
+     */
     private static final Duration REFETCH_PAUSE = Duration.ofSeconds(10);
 
     /** Fetches the provider's key set. */

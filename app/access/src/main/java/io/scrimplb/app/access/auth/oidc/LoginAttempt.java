@@ -10,14 +10,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A login in progress. It is passed through the provider in the {@code state} parameter, encrypted and bound to one
- * browser.
+ * What the load balancer must remember while a user is logging in at the OpenID Connect provider. It is sent there in
+ * the {@code state} parameter and comes back in the callback. It is encrypted, and valid only for the browser that
+ * started the login.
  *
  * @param verifier the PKCE code verifier (RFC 7636)
  * @param created the start time in seconds since the epoch
  * @param origin the scheme, host and port that the browser requested
  * @param target the path and query to return to; begins with a slash
- * @param groups hash codes of the groups listed in the rule; see {@link Session}
+ * @param groups hash codes of the user groups that may access the requested page; see {@link Session}
  */
 public record LoginAttempt(String verifier, long created, String origin, String target, List<Integer> groups) {
 
@@ -63,8 +64,8 @@ public record LoginAttempt(String verifier, long created, String origin, String 
     }
 
     /**
-     * Returns the URL to redirect to after the login. It starts with the origin, so the target cannot redirect to
-     * another host.
+     * Returns the URL to which the user returns after logging in. The URL is absolute, so that a path such as {@code
+     * //evil.example} cannot send the user to another host.
      */
     public String page() {
         return origin + target;

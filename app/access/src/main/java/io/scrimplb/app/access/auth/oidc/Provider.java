@@ -45,7 +45,7 @@ public final class Provider implements AutoCloseable {
 
     static final int MAX_WAITING_OF_CLIENT = 16;
 
-    /** Maximum number of requests that may wait for the same discovery request. */
+    /** Maximum number of client requests that may wait while the provider's discovery document is being fetched. */
     private static final int MAX_WAITING_FOR_DISCOVERY = 256;
 
     /**

@@ -28,8 +28,8 @@ public record Session(User user, long created, boolean partial, int askedFor) {
     private static final int MAX_GROUP_BYTES = 1500;
 
     /**
-     * Maximum number of groups that go into the cookie first because the current access rule names them. It matters
-     * only if the user's groups do not all fit. The limit is low, because one matching group already grants access.
+     * If a user has too many groups for the cookie, those that grant access to the requested page are stored first, up
+     * to this number. A few are enough, because the user needs only one of them.
      */
     private static final int MAX_ASKED_GROUPS = 3;
 
@@ -71,9 +71,9 @@ public record Session(User user, long created, boolean partial, int askedFor) {
     }
 
     /**
-     * Returns whether logging in again could make the user {@linkplain User#fits match} the rule. That is possible if
-     * some of the user's groups did not fit in the session cookie, and the stored groups were chosen for a different
-     * rule.
+     * Returns whether the user might {@linkplain User#fits satisfy} {@code rule} through a group that did not fit in
+     * the session cookie. If so, the user should log in again, which creates a cookie that gives priority to this
+     * rule's groups.
      */
     public boolean mayLackGroupOf(AuthSpec rule) {
         return partial

@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class SessionKeys {
 
     /**
-     * Minimum length of the OIDC client secret when no cluster secret is configured. The cookie encryption key then
-     * depends on no other secret, so anybody with a session cookie could find a short one by brute force.
+     * Minimum length of the OIDC client secret if there is no cluster secret. In that case, only the client secret
+     * protects the session cookies. If it were short, anybody with a cookie could find it by brute force and forge
+     * sessions.
      */
     public static final int MIN_CLIENT_SECRET_CHARS = 20;
 
@@ -61,12 +62,20 @@ public final class SessionKeys {
         return new SessionKeys(keys.map(key -> new SecretKeySpec(key, "AES")).toList());
     }
 
-    /** @param site the scheme and host to which the session is restricted */
+    /**
+     * Encrypts a session for storage in a cookie.
+     *
+     * @param site the scheme and host to which the session is restricted
+     */
     public String seal(Session session, String site) {
         return seal(session.encode(), "session " + site);
     }
 
-    /** @param browser a secret from a cookie, without which the attempt cannot be finished */
+    /**
+     * Encrypts a login attempt for use in the {@code state} parameter.
+     *
+     * @param browser a secret stored in a cookie. Decryption needs it too, so no other browser can finish the login
+     */
     public String seal(LoginAttempt attempt, String site, String browser) {
         return seal(attempt.encode(), "attempt " + site + " " + browser);
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Sessions {
 
-    /** Number of cache slots. A typical session takes 1 KB, and the largest about 15 KB. */
+    /** Size of the cache of decrypted session cookies. A typical session takes 1 KB, and the largest about 15 KB. */
     private static final int SLOTS = 256;
 
     /**
@@ -160,7 +160,10 @@ public final class Sessions {
         return List.copyOf(edits);
     }
 
-    /** Returns the value for an identity header, chosen by the suffix of the header name. */
+    /**
+     * Returns the user attribute to send in {@code header}. The end of the header's name selects it: for example,
+     * {@code remote-email} gets the email address.
+     */
     private static String value(String header, User user) {
         if (header.endsWith("user") || header.endsWith("username")) {
             return user.id();

@@ -67,8 +67,8 @@ public record User(String subject, String email, String name, List<String> group
     }
 
     /**
-     * Returns the email address if it is verified, or an empty string. The address and the {@code email_verified} flag
-     * must come from the same source. Some providers send the flag as a string.
+     * Returns the email address in {@code claims} if the same claims mark it as verified, or an empty string otherwise.
+     * The {@code email_verified} flag is read as text, because some providers send it as a string.
      */
     private static String verifiedAddress(JsonNode claims) {
         String address = claims.path("email").asText();
@@ -79,8 +79,8 @@ public record User(String subject, String email, String name, List<String> group
     }
 
     /**
-     * Returns the verified email address, or the subject if there is none. A name that users can choose themselves is
-     * never used.
+     * Returns the ID by which applications know the user: the verified email address, or else the provider's subject
+     * ID. The display name is never used, because users could change it to impersonate somebody.
      */
     public String id() {
         return email.isEmpty() ? subject : email;

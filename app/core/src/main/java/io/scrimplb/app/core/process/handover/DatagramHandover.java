@@ -37,7 +37,10 @@ public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
                 .put("sockets", state.descriptors().size()));
     }
 
-    /** Reads a description and receives the descriptors that belong to it, if there are any. */
+    /**
+     * Receives the old process's UDP state. The message {@code description} lists the ports, and their file descriptors
+     * arrive separately through {@code from}.
+     */
     static DatagramHandover receive(JsonNode description, DescriptorSocket from) throws IOException {
         int all = 0;
         for (JsonNode port : description.path("udp-ports")) {

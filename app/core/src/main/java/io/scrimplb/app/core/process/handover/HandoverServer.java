@@ -213,8 +213,10 @@ public final class HandoverServer implements AutoCloseable {
     }
 
     /**
-     * Waits until the new process asks for the listening sockets. In the meantime, answers its queries about which
-     * applications have requests waiting for a deployment or wake-up.
+     * Waits until the new process asks for the listening sockets, and returns that message.
+     *
+     * <p>Before that, the new process repeatedly asks whether client requests are queued here for an application that
+     * is being deployed or woken up, because a handover would strand them. This method answers those questions too.
      */
     private JsonNode awaitRequestForSockets(HandoverConnection connection) throws HandoverException {
         while (true) {
@@ -237,8 +239,8 @@ public final class HandoverServer implements AutoCloseable {
     }
 
     /**
-     * Resolves the receiver's socket name within the handover directory, so that descriptors cannot be sent anywhere
-     * else.
+     * Returns the path of the Unix socket on which the new process receives file descriptors. Only the last component
+     * of {@code name} is used, so that the path cannot lead to a socket outside the private handover directory.
      */
     private Path receiver(String name) {
         return directory.path().resolve(Path.of(name).getFileName());

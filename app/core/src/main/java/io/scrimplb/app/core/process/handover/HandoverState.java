@@ -50,8 +50,8 @@ public record HandoverState(
     }
 
     /**
-     * Writes the TCP addresses to the array {@code name}, and the UDP addresses to an array whose name has the prefix
-     * {@code udp-}.
+     * Adds the addresses to {@code message} as two JSON arrays, one for TCP and one for UDP. If {@code name} is {@code
+     * listeners}, for example, they are called {@code listeners} and {@code udp-listeners}.
      */
     static void writeAddresses(
             ObjectNode message,
@@ -106,7 +106,10 @@ public record HandoverState(
         DescriptorSocket.send(to, descriptors(), DescriptorSocket.PASSING);
     }
 
-    /** Reads a description and receives the descriptors that belong to it. */
+    /**
+     * Receives the old process's listening sockets and TLS session keys. The message {@code description} lists them,
+     * and the file descriptors arrive separately through {@code from}.
+     */
     static HandoverState receive(JsonNode description, DescriptorSocket from) throws IOException {
         Map<ListenAddress, Integer> counts = new LinkedHashMap<>();
         readAddresses(description, "listeners")

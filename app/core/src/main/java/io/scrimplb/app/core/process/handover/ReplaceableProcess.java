@@ -29,14 +29,18 @@ public interface ReplaceableProcess {
     /** Returns the sockets and keys for the new process. This process keeps ownership of the descriptors. */
     HandoverState offer();
 
-    /** Called if the new process exits after {@link #offer} but before {@link #release}. */
+    /**
+     * Called if the handover is abandoned between {@link #offer} and {@link #release}. This process keeps its sockets
+     * and continues to serve.
+     */
     void keep();
 
     /** Leaves the cluster and releases the ports and files that cannot be shared, while continuing to serve clients. */
     void release();
 
     /**
-     * Called when the new process is ready. Stops reading from UDP ports, unless {@link #resume} is called later.
+     * Called when the new process is ready. This process stops reading from its UDP ports, so that the new one can take
+     * over their flows. A later {@link #resume} undoes that.
      *
      * @param served the addresses whose sockets the new process now uses
      * @return the UDP state; this process keeps ownership of its descriptors

@@ -32,7 +32,8 @@ public final class RunningProcess implements AutoCloseable {
     private static final Duration RELEASE = Duration.ofSeconds(30);
 
     /**
-     * How long to wait for the handover socket. A starting process locks its directory before it listens on the socket.
+     * How long to keep trying to connect to the old process. If that process has only just started, it may not have
+     * opened its handover socket yet.
      */
     private static final Duration SEARCH = Duration.ofSeconds(5);
 
@@ -179,10 +180,11 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     /**
-     * Waits while the old process is holding requests for an application that is being deployed or woken up; see {@link
-     * ReplaceableProcess#held}. The wait also ends if the old process exits.
+     * Delays the handover while the old process has client requests queued for an application that is being deployed or
+     * woken up. Those requests would otherwise never be forwarded; see {@link ReplaceableProcess#held}. Returns early
+     * if the old process exits.
      *
-     * @param limit the maximum wait, so that a backend with an endless deployment cannot block the replacement
+     * @param limit the maximum wait, so that an endless deployment cannot block the replacement
      * @param enough returns true to end the wait early
      * @throws HandoverException if the old process does not respond
      */

@@ -32,7 +32,10 @@ public final class ClassDataArchive {
     private static final String CLASS = ".class";
     private static final String TRAINING_RUN = "io.scrimplb.app.main.cli.TrainingRun";
 
-    /** Name of a system property that tells a process that it was given an archive. */
+    /**
+     * A system property that is set together with the JVM options for the class archive, so that the process can tell
+     * that it was started with one.
+     */
     private static final String GIVEN = "scrimp.classes-archived";
 
     private static final int LIMIT_SECONDS = 120;

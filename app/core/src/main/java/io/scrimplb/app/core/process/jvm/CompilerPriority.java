@@ -33,7 +33,7 @@ public final class CompilerPriority {
     private static final String NICENESS = "5";
 
     private static final Path THREADS = Path.of("/proc/self/task");
-    /** Linux shows 15 characters of "C2 CompilerThread0". */
+    /** The thread name of the optimizing compiler: "C2 CompilerThread0", which Linux truncates to 15 characters. */
     private static final String C2 = "C2 CompilerThre";
 
     private static final Logger log = LoggerFactory.getLogger(CompilerPriority.class);

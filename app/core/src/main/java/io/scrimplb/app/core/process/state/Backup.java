@@ -63,10 +63,11 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     private static final int ATTEMPTS = 20;
 
     /**
-     * A backed-up directory tree or single file.
+     * One of the locations that a backup covers, either a directory tree or a single file.
      *
      * @param path the absolute path
-     * @param usual whether this is the default state directory, whose location may differ on another machine
+     * @param usual true for the default state directory. It is restored to the target machine's default, which may be a
+     *     different path
      * @param items the root first, with each directory before its contents
      */
     public record Place(Path path, boolean usual, List<Item> items) {
@@ -97,7 +98,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     }
 
     /**
-     * Creates a backup of files that may be in use. Each place is copied as a consistent snapshot.
+     * Backs up files that a running process may be changing. To get a consistent copy, each path is read repeatedly
+     * until two passes give the same result.
      *
      * @param paths existing directories and files; nested paths are copied only once
      * @param usual the default state directory
@@ -186,8 +188,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                 about.owner().getName(),
                 about.group().getName(),
                 PosixFilePermissions.toString(about.permissions()),
-                // Store no modification time for directories. Even files excluded from the backup affect that time, so
-                // two backups of the same content would differ.
+                // Ignore the modification time of directories. Temporary files change it, so two passes over the same
+                // content would look different.
                 content == null ? FileTime.fromMillis(0) : about.lastModifiedTime(),
                 content));
         if (about.isDirectory()) {

@@ -1,10 +1,10 @@
 package io.scrimplb.app.core.process.state;
 
 /**
- * Identifies the cluster and the cluster secret that were in use when a state file was written.
+ * Records in a state file which cluster and cluster secret were in use when the file was written.
  *
- * <p>The secret is recorded because it signs restricted join tokens. Once a secret is retired, saved announcements from
- * backends that joined with its tokens are invalid. Other saved state stays valid.
+ * <p>The secret matters because it signs the backends' join tokens. Retiring a secret invalidates those tokens, so the
+ * applications that were announced with them must not be restored from disk. Other saved state stays valid.
  *
  * @param name the cluster name
  * @param secret a short digest of the secret, containing no hyphen

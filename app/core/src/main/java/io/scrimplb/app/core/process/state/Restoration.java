@@ -146,9 +146,9 @@ public final class Restoration {
     }
 
     /**
-     * Temporarily restricts write access to a directory to root. Closing the returned object lifts the restriction.
-     * Without the restriction, the directory's owner could swap in a symbolic link and make root write to an arbitrary
-     * path.
+     * Makes {@code directory} writable only by root until the returned object is closed. During a restore, its owner
+     * could otherwise plant a symbolic link and make root overwrite any file. Does nothing unless this process runs as
+     * root.
      */
     private static Closeable takeOver(Path directory) throws IOException {
         if (!System.getProperty("user.name").equals("root")) {
@@ -173,10 +173,10 @@ public final class Restoration {
     }
 
     /**
-     * Writes the files of a step to the staging directory.
+     * Writes the files of one backed-up location to the temporary directory {@code stage}.
      *
-     * @param owner the user who owns the target on this machine, such as the service user. Files that had the same
-     *     owner as the backed-up directory are assigned to this user
+     * @param owner the user on this machine who takes the place of the location's original owner, typically the service
+     *     account. Files of other users keep their owner
      */
     private static void write(Step step, Path stage, String owner) throws IOException {
         Backup.Item top = step.place().items().get(0);

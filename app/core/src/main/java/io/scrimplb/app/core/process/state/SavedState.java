@@ -33,7 +33,10 @@ public final class SavedState {
     private final String consequence;
     private final Worker worker;
 
-    /** All files that make up the same state, including this file. Their failures are reported as a single problem. */
+    /**
+     * The files across which a large state is split, including this one. If several cannot be written, only one problem
+     * is reported.
+     */
     private final List<SavedState> parts;
 
     // Guarded by this.
@@ -97,9 +100,10 @@ public final class SavedState {
     }
 
     /**
-     * Frees the in-memory copy of the file's text. That copy is kept after reading, in case the file has to be
-     * rewritten. From now on, the given supplier regenerates the text instead, which saves memory if the text is long.
-     * Nothing is written.
+     * Sets a supplier that can regenerate the file's current text, without writing anything.
+     *
+     * <p>Call this after reading a large file, to save memory. This object otherwise keeps the text that it has read,
+     * in case the file has to be written again.
      */
     public synchronized void holds(Supplier<String> text) {
         latest = text;
@@ -138,8 +142,8 @@ public final class SavedState {
     }
 
     /**
-     * Returns the result of saving the latest text. If the write is delayed or waiting for a retry, this call starts it
-     * immediately.
+     * Starts any postponed write at once, and returns a future for the outcome of the latest save. Its result is empty
+     * on success, and an error message on failure.
      */
     public synchronized CompletableFuture<Optional<String>> saved() {
         if (next != null && !closed) {

@@ -126,8 +126,8 @@ public final class SavedStates implements AutoCloseable {
     }
 
     /**
-     * Writes this process's state to all files again, after {@link #close}. This is needed when a handover fails,
-     * because the new process may already have overwritten the files. This method blocks.
+     * Rewrites all state files after a new process has failed to replace this one. That process may have overwritten
+     * them since {@link #close} was called. This method blocks.
      */
     public void restore() {
         files.forEach(SavedState::write);

@@ -45,9 +45,10 @@ final class ThreadHeartbeat implements Runnable {
     }
 
     /**
-     * Evaluates the previous heartbeat, and sends a new one if the thread responded.
+     * Checks whether the thread has run the previous heartbeat task, and submits a new one if so.
      *
-     * @param counts whether to count a missing response as a miss
+     * @param counts false if a missing response should not be held against the thread, because the whole process may
+     *     have been paused
      */
     void check(boolean counts) {
         State seen = state;

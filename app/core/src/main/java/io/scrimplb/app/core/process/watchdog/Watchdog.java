@@ -29,7 +29,10 @@ import org.slf4j.LoggerFactory;
 public final class Watchdog implements AutoCloseable {
     static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A check is late after twice the period. */
+    /**
+     * If more than this time passes between two checks, the whole process may have been paused. A thread that has not
+     * responded is then not charged with a missed check.
+     */
     static final long LATE_NANOS = 2 * PERIOD_NANOS;
 
     /**

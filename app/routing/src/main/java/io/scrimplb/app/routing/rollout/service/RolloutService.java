@@ -62,8 +62,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     private static final int REPEAT_TICKS = 5;
 
     /**
-     * The most by which one tick advances the rollout timers. If the process was suspended for longer, it measured
-     * nothing in that time, so the time must not count toward a canary's trial.
+     * Caps the elapsed time that one tick can count. A suspended process measures nothing, so a long pause must not
+     * count as time in which a canary performed well.
      */
     private static final Duration LONGEST_TICK = Duration.ofSeconds(3);
 
@@ -131,8 +131,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         // Run on the cluster thread, so that a view is handled before any announcements from its backends.
         peers.watch(Runnable::run, this::viewChanged);
         table.open(context, NOT_READY);
-        // Stay unready in the short gap after the peers' rollout state has arrived but before the control thread has
-        // updated the routes from it.
+        // Do not report ready as soon as the peers' rollout state arrives. Wait until the control thread has applied it
+        // to the routes.
         context.addCatchUpCheck(() -> asking && table.isCaughtUp() ? List.of(NOT_READY) : List.of());
     }
 
