@@ -62,7 +62,7 @@ class OrchestratorAloneIT {
                         .contains("shop.test:" + https + ": The certificate expires at"));
         assertThat(admin.status().path("problems").toString())
                 .contains(
-                        "shop.test:" + https + " expires at",
+                        "shop.test:" + https + ": The certificate expires at",
                         "other.test:" + https + ": The certificate is for other names")
                 .doesNotContain("good.test");
 
