@@ -149,7 +149,7 @@ public final class ClusterSecret {
     }
 
     /**
-     * Returns the fingerprint of the CA derived from this secret, as it appears in {@link CredentialRef#authority}. The
+     * Returns the fingerprint of the CA derived from this secret, as it appears in {@code CredentialRef.authority}. The
      * first call takes up to half a second.
      */
     public String fingerprint() {

@@ -54,7 +54,7 @@ public final class MachineKey {
         return CheckedBase64.encode(P256.point(pair.getPublic()));
     }
 
-    /** Returns the key's id, in the format of a {@link CredentialRef#id}. */
+    /** Returns the key's id, in the format of a {@code CredentialRef.id}. */
     public String id() {
         return ChainVerifier.keyId(pair.getPublic());
     }

@@ -118,7 +118,8 @@ class TreeNetworkIT {
         String port = middle.awaitLog("listening on *:2").replaceAll(".*\\*:(\\d+).*", "$1");
         String request = "curl -s -m 30 -H 'Host: first.test' http://" + fabric.address(2) + ":" + port + "/; true";
         assertThat(fabric.output("h4", "sh", "-c", request)).isEmpty();
-        assertThat(middle.awaitLog("refused " + fabric.address(4) + " at")).contains("parents.source-addresses");
+        assertThat(middle.awaitLog("refused a connection from " + fabric.address(4) + " on"))
+                .contains("parents.source-addresses");
     }
 
     @Test

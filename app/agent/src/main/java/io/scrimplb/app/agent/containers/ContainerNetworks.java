@@ -36,7 +36,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
      * An address at which a container's port may be reachable.
      *
      * @param plain true to announce only the port number, so that load balancers use the backend's own address
-     * @param network the container network in which the address is valid, or null if it is not tied to one; see {@link
+     * @param network the container network in which the address is valid, or null if it is not tied to one; see {@code
      *     NamedEndpoint}
      * @param forwarded whether this is a host port that the engine forwards to the container, as with {@code docker run
      *     -p}

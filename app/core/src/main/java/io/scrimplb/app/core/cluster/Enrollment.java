@@ -64,7 +64,7 @@ public record Enrollment(
      * The response to a successful enrollment.
      *
      * @param name the name from the invitation, or empty to use the host name
-     * @param certificate the certificate for {@link JoinToken#of}; empty for a member that holds the secret
+     * @param certificate the certificate for {@code JoinToken.of}; empty for a member that holds the secret
      * @param secrets the cluster secrets, with the current secret last; empty for a backend with a token
      * @param revoked the ids that the machine must reject from now on. A load balancer receives all revoked ids, and a
      *     backend only the ids of load balancers

@@ -42,7 +42,7 @@ final class UsageMeter {
 
     /**
      * Returns the usage since the last call, keyed by application and omitting idle applications. Requests without an
-     * application use the key {@link RequestCounters#NO_APPLICATION}.
+     * application use the key {@code RequestCounters.NO_APPLICATION}.
      */
     Map<String, Usage> take() {
         round++;

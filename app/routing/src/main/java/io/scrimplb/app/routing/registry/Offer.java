@@ -221,7 +221,7 @@ record Offer(
      * @param written the offer's own settings as a JSON object, or null
      * @param listenPort the requested port, or null for the default port
      * @param branch describes the subtree if the source is a child load balancer; otherwise null
-     * @param endpointName see {@link Application#endpointName}; empty for a static backend
+     * @param endpointName see {@code Application.endpointName}; empty for a static backend
      * @param content the directory or Unix socket behind the endpoint; empty if the application has its own port
      * @param container null unless the offer comes from container labels
      * @param definedIn see {@link io.scrimplb.membership.ApplicationOptions#definedIn}

@@ -57,8 +57,8 @@ final class EnrollmentService {
     /**
      * Creates the service.
      *
-     * @param secrets supplies the cluster's past and current secrets, with the current one last; see {@link
-     *     ClusterIdentity#secrets}
+     * @param secrets supplies the cluster's past and current secrets, with the current one last; see {@code
+     *     ClusterIdentity.secrets}
      */
     EnrollmentService(CredentialStore store, Supplier<List<ClusterSecret>> secrets, String cluster) {
         this.store = store;
