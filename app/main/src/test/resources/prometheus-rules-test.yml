@@ -59,33 +59,33 @@ tests:
         exp_alerts:
           - exp_labels: {app: blog, instance: a, severity: critical}
             exp_annotations:
-              summary: blog has no endpoint that is fit for requests
-              description: Clients of a get errors. 'scrimp doctor' there says what to do.
+              summary: blog has no usable endpoint
+              description: Clients of a get errors. Run 'scrimp doctor' there to find the cause.
           - exp_labels: {app: shop, instance: a, severity: critical}
             exp_annotations:
-              summary: shop has no endpoint that is fit for requests
-              description: Clients of a get errors. 'scrimp doctor' there says what to do.
+              summary: shop has no usable endpoint
+              description: Clients of a get errors. Run 'scrimp doctor' there to find the cause.
       - eval_time: 2h
         alertname: ScrimpApplicationErrors
         exp_alerts:
           - exp_labels: {app: blog, severity: critical}
             exp_annotations:
               summary: 10% of the requests to blog fail
-              description: scrimp_errors_total shows the causes that the load balancer found. The others come from the application.
+              description: scrimp_errors_total shows the causes that the load balancer found. Other errors come from the application.
       - eval_time: 2h
         alertname: ScrimpEndpointDown
         exp_alerts:
           - exp_labels: {app: blog, backend: "10.0.0.7:80", severity: warning}
             exp_annotations:
               summary: 10.0.0.7:80 of blog gets no requests
-              description: It fails or does not answer. The other endpoints have its load.
+              description: The endpoint is failing or not responding. The other endpoints have taken over its load.
       - eval_time: 2h
         alertname: ScrimpCertificateNotRenewed
         exp_alerts:
           - exp_labels: {certificate: acme, severity: warning}
             exp_annotations:
               summary: The certificate acme expires in 1d 0h 0m 0s
-              description: "'scrimp status' says why it was not renewed."
+              description: "Run 'scrimp status' to see why it was not renewed."
       - eval_time: 2h
         alertname: ScrimpLoadBalancerLost
         exp_alerts:
@@ -99,7 +99,7 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: The shared configuration was changed on both sides of a partition
-              description: Only the later change counts. Decide at /api/v1/config of a load balancer.
+              description: Only the later change is in effect. Resolve the conflict at /api/v1/config on a load balancer.
   # Recorded at two load balancers. Both servers of an application stop in minute 4 and start in minute 25. From minute 13 to 18, an operator
   # closes the application. One load balancer notices later than the other that a server is back.
   - name: an application fails, is closed for maintenance, still fails after that, and is mended
@@ -149,12 +149,12 @@ tests:
         exp_alerts:
           - exp_labels: {app: blog, instance: "10.0.0.1:9494", severity: critical}
             exp_annotations:
-              summary: blog has no endpoint that is fit for requests
-              description: Clients of 10.0.0.1:9494 get errors. 'scrimp doctor' there says what to do.
+              summary: blog has no usable endpoint
+              description: Clients of 10.0.0.1:9494 get errors. Run 'scrimp doctor' there to find the cause.
           - exp_labels: {app: blog, instance: "10.0.0.2:9494", severity: critical}
             exp_annotations:
-              summary: blog has no endpoint that is fit for requests
-              description: Clients of 10.0.0.2:9494 get errors. 'scrimp doctor' there says what to do.
+              summary: blog has no usable endpoint
+              description: Clients of 10.0.0.2:9494 get errors. Run 'scrimp doctor' there to find the cause.
       - eval_time: 16m
         alertname: ScrimpApplicationDown
       - eval_time: 22m
@@ -162,12 +162,12 @@ tests:
         exp_alerts:
           - exp_labels: {app: blog, instance: "10.0.0.1:9494", severity: critical}
             exp_annotations:
-              summary: blog has no endpoint that is fit for requests
-              description: Clients of 10.0.0.1:9494 get errors. 'scrimp doctor' there says what to do.
+              summary: blog has no usable endpoint
+              description: Clients of 10.0.0.1:9494 get errors. Run 'scrimp doctor' there to find the cause.
           - exp_labels: {app: blog, instance: "10.0.0.2:9494", severity: critical}
             exp_annotations:
-              summary: blog has no endpoint that is fit for requests
-              description: Clients of 10.0.0.2:9494 get errors. 'scrimp doctor' there says what to do.
+              summary: blog has no usable endpoint
+              description: Clients of 10.0.0.2:9494 get errors. Run 'scrimp doctor' there to find the cause.
       - eval_time: 28m
         alertname: ScrimpApplicationDown
       - eval_time: 3m
@@ -178,7 +178,7 @@ tests:
           - exp_labels: {app: blog, severity: critical}
             exp_annotations:
               summary: 100% of the requests to blog fail
-              description: scrimp_errors_total shows the causes that the load balancer found. The others come from the application.
+              description: scrimp_errors_total shows the causes that the load balancer found. Other errors come from the application.
       - eval_time: 18m
         alertname: ScrimpApplicationErrors
       - eval_time: 25m
@@ -187,7 +187,7 @@ tests:
           - exp_labels: {app: blog, severity: critical}
             exp_annotations:
               summary: 100% of the requests to blog fail
-              description: scrimp_errors_total shows the causes that the load balancer found. The others come from the application.
+              description: scrimp_errors_total shows the causes that the load balancer found. Other errors come from the application.
       - eval_time: 34m
         alertname: ScrimpApplicationErrors
       - eval_time: 12m
@@ -200,7 +200,7 @@ tests:
           - exp_labels: {app: blog, backend: "10.0.0.12:8082", severity: warning}
             exp_annotations:
               summary: 10.0.0.12:8082 of blog gets no requests
-              description: It fails or does not answer. The other endpoints have its load.
+              description: The endpoint is failing or not responding. The other endpoints have taken over its load.
       - eval_time: 33m
         alertname: ScrimpEndpointDown
   - name: one of two endpoints is drained, and the other one fails
@@ -221,8 +221,8 @@ tests:
         exp_alerts:
           - exp_labels: {app: blog, instance: a, severity: critical}
             exp_annotations:
-              summary: blog has no endpoint that is fit for requests
-              description: Clients of a get errors. 'scrimp doctor' there says what to do.
+              summary: blog has no usable endpoint
+              description: Clients of a get errors. Run 'scrimp doctor' there to find the cause.
       - {eval_time: 25m, alertname: ScrimpApplicationDown}
   - name: a certificate is renewed late, a load balancer comes back, and a conflict is decided
     interval: 1m
@@ -241,7 +241,7 @@ tests:
           - exp_labels: {certificate: chain.pem, severity: warning}
             exp_annotations:
               summary: The certificate chain.pem expires in 6d 22h 31m 0s
-              description: "'scrimp status' says why it was not renewed."
+              description: "Run 'scrimp status' to see why it was not renewed."
       - {eval_time: 122m, alertname: ScrimpCertificateNotRenewed}
       - {eval_time: 20m, alertname: ScrimpLoadBalancerLost}
       - eval_time: 30m
@@ -259,7 +259,7 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: The shared configuration was changed on both sides of a partition
-              description: Only the later change counts. Decide at /api/v1/config of a load balancer.
+              description: Only the later change is in effect. Resolve the conflict at /api/v1/config on a load balancer.
       - {eval_time: 45m, alertname: ScrimpConfigurationConflict}
   - name: the database is gone for twenty minutes
     interval: 1m
@@ -276,5 +276,5 @@ tests:
           - exp_labels: {instance: a, severity: warning, way: push}
             exp_annotations:
               summary: The database does not push its changes to a
-              description: It goes on serving. 'scrimp status' there says why.
+              description: The load balancer is still serving. Run 'scrimp status' there to see the cause.
       - {eval_time: 45m, alertname: ScrimpDatabaseNotPushing}

@@ -283,7 +283,7 @@ class PodmanIT {
     /** From the requests until the backend asks the engine, and from the moment in which the container listens until the first response. */
     private static Duration added(List<String> times, String awake) {
         long asked = Instant.parse(awake.split(" ", 2)[0]).toEpochMilli()
-                - Long.parseLong(awake.replaceAll(".* after ([0-9]+) ms", "$1"));
+                - Long.parseLong(awake.replaceAll(".* woke up in ([0-9]+) ms", "$1"));
         long before = asked - Long.parseLong(times.get(0));
         long after = Long.parseLong(times.get(1)) - Long.parseLong(times.get(2));
         Figures.tell("added before and after one start", before + " ms and " + after + " ms");
