@@ -24,6 +24,7 @@ import io.scrimplb.app.fleet.postgresql.PostgresStore;
 import io.scrimplb.app.fleet.postgresql.StoreMaintenance;
 import io.scrimplb.app.routing.balancer.ActiveConfig;
 import io.scrimplb.testing.Part;
+import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -346,7 +347,9 @@ class PostgresStoreIT {
         assertThat(store.current().content(OLD)).contains(VALID);
 
         Path copy = directory.resolve("first/database-copy/documents.jsonl");
-        Waiting.until("the copy is written", () -> Files.readString(copy).contains("\"content\":\"{}\""));
+        // Depending on when the copy was last rewritten, a small change is saved in a file of its own.
+        Path changes = copy.resolveSibling("changes.jsonl");
+        Waiting.until("the copy is written", () -> hasEmptyDocument(copy) || hasEmptyDocument(changes));
         store.close();
         database.stop();
         try (ConfigStore again = start("first")) {
@@ -360,6 +363,10 @@ class PostgresStoreIT {
         ConfigStore damaged = start("first");
         assertThat(damaged.current().documents()).isEmpty();
         awaitProblem(damaged, "has no copy");
+    }
+
+    private static boolean hasEmptyDocument(Path file) throws IOException {
+        return Files.exists(file) && Files.readString(file).contains("\"content\":\"{}\"");
     }
 
     private StoreException.Kind refusal(Edit edit) {
