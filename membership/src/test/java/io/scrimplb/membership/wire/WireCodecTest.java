@@ -416,7 +416,7 @@ class WireCodecTest {
     @Test
     void reportIsCutToTheLimits() {
         List<String> many = IntStream.range(0, 30)
-                .mapToObj(i -> i + "\n\u202e" + "x".repeat(400))
+                .mapToObj(i -> i + "\n\u202e" + "x".repeat(WireLimits.REPORT_CHARS + 100))
                 .toList();
 
         List<String> lines = WireMessage.Report.of(many).problems();

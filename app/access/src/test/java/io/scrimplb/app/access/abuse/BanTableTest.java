@@ -57,11 +57,11 @@ class BanTableTest {
         "2000::/3, lock out",
         "::ffff:0:0/96, lock out",
         "::ffff:1.2.3.4/64, lock out",
-        "example.com, no address",
-        "1.2.3.4/33, no address",
-        "1.2.3.4/, no address",
-        "fe80::1%lo, no address",
-        "'', no address"
+        "example.com, not an IP address",
+        "1.2.3.4/33, not an IP address",
+        "1.2.3.4/, not an IP address",
+        "fe80::1%lo, not an IP address",
+        "'', not an IP address"
     })
     void whatIsNoNetworkOrFarTooWideIsRefused(String given, String reason) {
         assertThatThrownBy(() -> Network.parse(given)).hasMessageContaining(reason);

@@ -175,6 +175,6 @@ class TlsSchemaTest {
         AUTHORITY.issueFor(Duration.ofDays(-1), "a.test").write(chain, key);
         CertificateFiles.Check expired = CertificateFiles.check(loading.load(), Instant.now());
         assertThat(expired.problems()).isEmpty();
-        assertThat(expired.warnings()).singleElement().asString().contains("chain.pem: expired at");
+        assertThat(expired.warnings()).singleElement().asString().contains("chain.pem: The certificate expired at");
     }
 }

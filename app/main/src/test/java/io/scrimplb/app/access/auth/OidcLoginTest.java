@@ -523,7 +523,7 @@ class OidcLoginTest {
 
             assertThat(refusal.status()).isEqualTo(503);
             assertThat(refusal.header("X-Scrimp-Error")).isEqualTo("login-unavailable");
-            await().until(() -> admin("status").contains("nobody can log in at " + provider.url()));
+            await().until(() -> admin("status").contains("Nobody can log in at " + provider.url()));
             assertThat(browser.open(WIKI).status()).isEqualTo(200);
             assertThat(browser.send("POST", LOGOUT).body()).contains("logged out");
             assertThat(browser.cookies("wiki.test")).doesNotContainKey(SESSION);
