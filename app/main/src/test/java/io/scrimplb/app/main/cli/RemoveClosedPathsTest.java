@@ -277,7 +277,7 @@ class RemoveClosedPathsTest {
 
         assertThat(lb.scrimp("remove", "admin"))
                 .startsWith("0 admitted the excluded endpoints of admin")
-                .contains("excluded for having other filters now receive requests")
+                .contains("excluded for having different filters now receive requests")
                 .doesNotContain("removed");
         lb.awaitAdmin(OPEN);
     }

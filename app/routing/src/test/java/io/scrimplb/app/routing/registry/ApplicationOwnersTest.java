@@ -292,7 +292,10 @@ class ApplicationOwnersTest {
         cluster.limited("wide", token("*.example.com"), http(name, HOST)).limited("web", OWNER, http("blog", HOST));
 
         assertThat(cluster.membersAt(HOST)).containsExactly("web");
-        assertThat(cluster.problems()).singleElement().asString().contains("tenant", "join with a token that names");
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains("tenant", "join with a token that " + (name.equals("other") ? "names" : "lists"));
     }
 
     @Test
