@@ -68,7 +68,8 @@ public enum FleetProblem implements ProblemCode {
     BRANCH_PATHS_DIFFER(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "{application} has different paths on its domains, and only some domains are announced.",
+            "Some domains of {application} are not announced, because they use different paths from its other"
+                    + " domains. An announcement has only one list of paths for all domains.",
             "Give all its backends the same domains and paths.")),
     BRANCH_CLIENT_CA(warning(
             "parents",

@@ -236,7 +236,7 @@ public final class Parents implements Feature {
      */
     public List<SpecProblem> apply(ProxySpec spec) {
         ParentPorts table = Objects.requireNonNull(ports, "not joined");
-        List<ExportedUpstream> applications = registry.served();
+        List<ExportedUpstream> applications = registry.plan().served();
         List<SpecProblem> found;
         int tries = 0;
         do {
@@ -257,7 +257,7 @@ public final class Parents implements Feature {
     public void follow() {
         Served before = served;
         if (before != null
-                && !(registry.served().equals(before.applications())
+                && !(registry.plan().served().equals(before.applications())
                         && registry.closedPaths().equals(before.closed()))) {
             apply(inForce);
         }

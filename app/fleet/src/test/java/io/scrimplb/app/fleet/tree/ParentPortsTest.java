@@ -41,7 +41,7 @@ class ParentPortsTest {
                         .toArray(Application[]::new));
         return ports.extend(
                 cluster.registry.spec(),
-                cluster.registry.served(),
+                cluster.registry.plan().served(),
                 TestCluster.NO_CERTIFICATES.fallback(),
                 cluster.clock.instant());
     }
@@ -61,7 +61,8 @@ class ParentPortsTest {
         assertThat(open(serve(ports, "b"))).containsExactly(20_000);
         cluster.pass(ParentPorts.LINGER);
         assertThat(open(serve(ports, "b"))).isEmpty();
-        assertThat(BranchAnnouncement.of(cluster.member("lb"), cluster.registry.served(), ports.ports(), Map.of())
+        assertThat(BranchAnnouncement.of(
+                                cluster.member("lb"), cluster.registry.plan().served(), ports.ports(), Map.of())
                         .problems())
                 .singleElement()
                 .asString()
@@ -78,15 +79,15 @@ class ParentPortsTest {
         Supplier<List<ListenerSpec>> listeners = () -> ports
                 .extend(
                         cluster.registry.spec(),
-                        cluster.registry.served(),
+                        cluster.registry.plan().served(),
                         TestCluster.NO_CERTIFICATES.fallback(),
                         cluster.clock.instant())
                 .listeners()
                 .stream()
                 .filter(one -> one.forParents().isPresent())
                 .toList();
-        Supplier<BranchAnnouncement> announced =
-                () -> BranchAnnouncement.of(cluster.member("lb"), cluster.registry.served(), ports.ports(), Map.of());
+        Supplier<BranchAnnouncement> announced = () -> BranchAnnouncement.of(
+                cluster.member("lb"), cluster.registry.plan().served(), ports.ports(), Map.of());
 
         assertThat(listeners.get()).singleElement().isInstanceOf(UdpListenerSpec.class);
         assertThat(announced.get().applications())

@@ -52,14 +52,14 @@ final class SimulatedLevel {
     ProxySpec spec() {
         return ports.extend(
                 cluster.registry.spec(),
-                cluster.registry.served(),
+                cluster.registry.plan().served(),
                 TestCluster.NO_CERTIFICATES.fallback(),
                 cluster.clock.instant());
     }
 
     BranchAnnouncement announcement() {
         spec();
-        return BranchAnnouncement.of(self, cluster.registry.served(), ports.ports(), unfit);
+        return BranchAnnouncement.of(self, cluster.registry.plan().served(), ports.ports(), unfit);
     }
 
     /** Sends the announcement over the wire if it has changed, and returns whether it has. */

@@ -421,7 +421,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         List<SpecProblem> problems = List.of();
         boolean again = wanted || !unbound.isEmpty();
         output.handlesKnown(registry.handles(), registry.machineNames());
-        output.heapNeeded(registry.heapBytes());
+        output.heapNeeded(registry.plan().heapBytes());
         if (again || !next.equals(inForce)) {
             try {
                 problems = output.apply(next);
@@ -455,7 +455,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         RegistryStatus known = registry.status();
         Instant now = clock.instant();
         routeLog.settle(known.applications(), now);
-        Map<String, Claims> hosts = registry.certificateHosts();
+        Map<String, Claims> hosts = registry.plan().certificateHosts();
         if (!hosts.equals(certificateHosts)) {
             certificateHosts = hosts;
             output.certificateHosts(hosts);

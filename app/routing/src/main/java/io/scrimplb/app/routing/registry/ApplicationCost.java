@@ -61,7 +61,7 @@ record ApplicationCost(int loops) {
                 + settings(terms.written())
                 + (long) terms.definedIn().length() * Character.BYTES
                 + tenant(terms.branch())
-                + (long) terms.connection().authorities().size() * AUTHORITY;
+                + (long) terms.connection().tls().authorities().size() * AUTHORITY;
     }
 
     /** Returns the heap cost in bytes of the endpoints in {@code offer}. Its routes are not included. */

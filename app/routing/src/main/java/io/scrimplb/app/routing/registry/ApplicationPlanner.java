@@ -5,8 +5,6 @@ import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
-import io.scrimplb.app.routing.rollout.RolloutStatus;
-import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
@@ -66,15 +64,13 @@ final class ApplicationPlanner {
      * The upstream, status and problems of one application.
      *
      * @param upstream null if the application has no routes
-     * @param upstreamFindings problems found while building the upstream, such as a skipped endpoint
-     * @param offerFindings problems with what the backends announced, such as a forbidden domain
+     * @param findings the problems of the application, such as a skipped endpoint or a forbidden domain
      * @param ownSettings null if the application has no settings of its own
      */
     record Planned(
             RegisteredApplication application,
             @Nullable UpstreamSpec upstream,
-            List<Finding> upstreamFindings,
-            List<Finding> offerFindings,
+            List<Finding> findings,
             ApplicationStatus status,
             RegistryStatus.@Nullable OwnSettings ownSettings,
             long heapBytes) {}
@@ -150,11 +146,9 @@ final class ApplicationPlanner {
     /**
      * Plans all applications and returns the results sorted by name.
      *
-     * @param rollouts supplies each application's rollout status; null for a preview, which does not track rollouts
      * @param memo the results that can be reused from the previous plan, also sorted by name; see {@link #reusable}
      */
-    List<Planned> planAll(
-            ApplicationTable table, AssignedRoutes assigned, @Nullable Rollouts rollouts, List<Planned> memo) {
+    List<Planned> planAll(ApplicationTable table, AssignedRoutes assigned, List<Planned> memo) {
         List<Planned> results = new ArrayList<>(table.applications().size());
         int index = 0;
         for (RegisteredApplication application : table.applications().values()) {
@@ -170,36 +164,29 @@ final class ApplicationPlanner {
                 index++;
             }
             RouteList routes = assigned.of(name);
-            RolloutStatus rollout = rollouts == null ? RolloutStatus.NONE : rollouts.status(name);
-            if (known != null
-                    && known.status().routes() == routes
-                    && (rollouts == null
-                            || Objects.equals(rollout, known.status().rollout()))) {
-                results.add(known);
-            } else {
-                results.add(plan(application, routes, rollout, table.quota().cost()));
-            }
+            boolean unchanged = known != null && known.status().routes() == routes;
+            results.add(
+                    unchanged ? known : plan(application, routes, table.quota().cost()));
         }
         return results;
     }
 
-    private Planned plan(
-            RegisteredApplication application, RouteList routes, RolloutStatus rollout, ApplicationCost cost) {
+    private Planned plan(RegisteredApplication application, RouteList routes, ApplicationCost cost) {
         List<Finding> findings = new ArrayList<>();
         UpstreamSpec upstream = routes.isEmpty() ? null : upstream(application, routes.hosts(), findings);
+        ProblemFinder.checkOffers(application, findings);
         Offer decisive = application.decisiveOffer().orElse(null);
         String written = decisive == null ? null : decisive.terms().written();
         return new Planned(
                 application,
                 upstream,
                 List.copyOf(findings),
-                ProblemFinder.ofOffers(application),
-                status(application, routes, rollout),
+                status(application, routes),
                 decisive == null || written == null ? null : new RegistryStatus.OwnSettings(decisive.source(), written),
                 application.bytes(cost));
     }
 
-    private ApplicationStatus status(RegisteredApplication application, RouteList routes, RolloutStatus rollout) {
+    private ApplicationStatus status(RegisteredApplication application, RouteList routes) {
         List<EndpointStatus> endpoints = new ArrayList<>();
         for (Offer offer : application.servingOffers()) {
             String version = offer.terms().version().text();
@@ -244,7 +231,7 @@ final class ApplicationPlanner {
                 endpoints,
                 endpoints.isEmpty() ? forgotten.map(now::toDate).orElse(null) : null,
                 0,
-                rollout,
+                application.rollout().status(),
                 application.tenant());
     }
 
@@ -258,7 +245,7 @@ final class ApplicationPlanner {
         List<Offer> serving = application.servingOffers();
         Optional<Offer> decisive = application.decisiveOffer();
         ApplicationSettings settings = decisive.flatMap(offer -> offer.terms().settings())
-                .or(() -> policy.claims().defaults().of(application.name(), null, refusal -> {}))
+                .or(() -> policy.claims().operatorSettings(application.name()))
                 .orElse(policy.claims().defaults().settings());
         List<FilterSpec> inForce = application
                 .filters()
@@ -499,8 +486,7 @@ final class ApplicationPlanner {
                 limit(wanted.firstByte(), usual.firstByte(), maximum),
                 limit(wanted.tunnelIdle(), usual.tunnelIdle(), maximum));
         // Timeouts that the operator sets for this application override the tenant's timeouts and are not capped.
-        if (limited.equals(wanted)
-                || wanted.equals(timeoutsOf(policy.claims().defaults().of(application, null, refusal -> {})))) {
+        if (limited.equals(wanted) || wanted.equals(timeoutsOf(policy.claims().operatorSettings(application)))) {
             return wanted;
         }
         findings.add(new Finding(

@@ -2,7 +2,8 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.app.routing.rollout.RolloutInput;
+import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import java.net.InetSocketAddress;
@@ -148,20 +149,24 @@ final class ApplicationTable {
     }
 
     /**
-     * Decides which versions of each application get requests. By default, applications that have not changed since the
-     * last call are skipped.
-     *
-     * @param ongoing true to also process unchanged applications if they have a rollout, or if one of their backends
-     *     has left the cluster
+     * Decides which versions of each application get requests, and which endpoints are excluded for their filters.
      */
-    void planVersions(Rollouts rollouts, boolean ongoing, boolean settled, Instant now) {
-        Set<String> versioned = rollouts.applications();
+    void planVersions(RolloutInput input) {
+        // Rollouts and filters depend on each other, so plan the rollouts twice. The first pass decides which version
+        // supplies an application's filters. Then followRivals excludes endpoints with different filters, and the
+        // second pass takes those exclusions into account.
         changeEach(applications, application -> {
-            boolean due = !application.hasPlannedVersions()
-                    || (ongoing && (application.isLeftover() || versioned.contains(application.name())));
-            return due ? application.withVersionsPlanned(rollouts, settled, now, context) : application;
+            RolloutSnapshot latest = input.of(application.name());
+            boolean versioned = latest != RolloutSnapshot.NONE || application.rollout() != RolloutSnapshot.NONE;
+            boolean due = versioned || !application.hasPlannedVersions() || application.isLeftover();
+            return due ? application.withVersionsPlanned(latest, input, context) : application;
         });
-        rollouts.keepOnly(applications.keySet(), now);
+        followRivals(input.now());
+        changeEach(
+                applications,
+                application -> application.hasPlannedVersions()
+                        ? application
+                        : application.withVersionsPlanned(application.rollout(), input, context));
     }
 
     /**

@@ -1,12 +1,10 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.LoginMisfit;
-import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -41,7 +39,7 @@ final class AuthBinding {
     private final AssignedRoutes routes;
     private final Map<String, RegisteredApplication> applications;
 
-    private final List<Finding> findings;
+    private final ProblemFinder problems;
 
     /**
      * The user names in a password filter.
@@ -57,13 +55,13 @@ final class AuthBinding {
             RegistryPolicy policy,
             AssignedRoutes routes,
             Map<String, RegisteredApplication> applications,
-            List<Finding> findings) {
+            ProblemFinder problems) {
         this.policy = policy;
         this.routes = routes;
         this.logins = policy.forwarding().logins();
         this.applications = applications;
 
-        this.findings = findings;
+        this.problems = problems;
     }
 
     void bind(List<UpstreamSpec> upstreams) {
@@ -118,8 +116,7 @@ final class AuthBinding {
 
     private static List<FilterSpec> operatorsFilters(RegistryPolicy policy, String name) {
         return policy.claims()
-                .defaults()
-                .of(name, null, refusal -> {})
+                .operatorSettings(name)
                 .map(ApplicationSettings::filters)
                 .orElse(List.of());
     }
@@ -154,7 +151,7 @@ final class AuthBinding {
      */
     private void report(String name, List<String> affected, LoginMisfit misfit) {
         if (!affected.isEmpty()) {
-            report(RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
+            problems.addForSettings(RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
                     name,
                     misfit.fault(),
                     OfferValidator.listed(affected.stream().sorted().toList()),
@@ -174,7 +171,7 @@ final class AuthBinding {
                     .flatMap(offer -> offer.routes().hosts().stream())
                     .toList();
             if (AuthSpec.protects(upstream.filters(), domains)) {
-                report(RegistryProblem.AUTH_NEEDS_HTTP.about(upstream.name()));
+                problems.addForSettings(RegistryProblem.AUTH_NEEDS_HTTP.about(upstream.name()));
             }
             return upstream;
         }
@@ -208,7 +205,7 @@ final class AuthBinding {
         List<FilterSpec> filters = new ArrayList<>(upstream.filters());
         filters.add(0, new AuthGuardSpec(List.copyOf(headers), List.copyOf(cookies), users, used, !tenants.isEmpty()));
         if (!tenants.isEmpty() && filters.stream().anyMatch(filter -> probes(filter, cookies, users))) {
-            report(RegistryProblem.AUTH_CONDITION_READS_SECRET.about(name));
+            problems.addForSettings(RegistryProblem.AUTH_CONDITION_READS_SECRET.about(name));
             filters = List.of(new AuthSpec(Map.of(), "", List.of(), List.of(), AuthSpec.Scope.UNKNOWN));
         }
         if (users.isEmpty()) {
@@ -318,9 +315,5 @@ final class AuthBinding {
 
     private RegisteredApplication application(String name) {
         return Objects.requireNonNull(applications.get(name));
-    }
-
-    private void report(Problem problem) {
-        findings.add(Finding.ofSettings(problem, application(problem.subject().name())));
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.util.List;
@@ -51,6 +52,11 @@ public record ClaimPolicy(
                 tls,
                 ApplicationNames.NONE,
                 Optional.empty());
+    }
+
+    /** Returns the settings that the operator has configured for an application, or empty if they cannot be read. */
+    Optional<ApplicationSettings> operatorSettings(String application) {
+        return defaults.of(application, null, refusal -> {});
     }
 
     ClaimPolicy with(ApplicationDefaults other) {

@@ -3,7 +3,6 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ClosedPath.Place;
-import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -765,9 +764,9 @@ final class ClosedPaths {
      * Returns two kinds of warning: that an application's routes are blocked, and that they would not be blocked in an
      * outage because the storage is full.
      */
-    List<Finding> findings(AssignedRoutes routes, Map<String, RegisteredApplication> applications, Moment now) {
+    Set<Problem> problems(AssignedRoutes routes, Map<String, RegisteredApplication> applications, Moment now) {
         Set<Offered> present = allOffered();
-        Set<Finding> findings = new LinkedHashSet<>();
+        Set<Problem> problems = new LinkedHashSet<>();
         Map<Claims, Integer> reported = new HashMap<>();
         for (ClosedPath entry : all()) {
             String name = entry.name();
@@ -780,7 +779,7 @@ final class ClosedPaths {
                     && entry.places().stream().anyMatch(Place::canFallThrough)
                     && !isDefined(entry, present)
                     && reported.merge(entry.rights(), 1, Integer::sum) <= MAX_REPORTED) {
-                findings.add(new Finding(explain(entry, route.get(), closed)));
+                problems.add(explain(entry, route.get(), closed));
             }
         }
         Map<Claims, Set<String>> unrecorded = new LinkedHashMap<>();
@@ -791,9 +790,9 @@ final class ClosedPaths {
                         .add(one.key().name()));
         unrecorded.values().stream()
                 .map(List::copyOf)
-                .forEach(names -> findings.add(new Finding(
-                        RegistryProblem.TOO_MANY_CLOSED_PATHS.about(names.get(0), OfferValidator.listed(names)))));
-        return List.copyOf(findings);
+                .forEach(names -> problems.add(
+                        RegistryProblem.TOO_MANY_CLOSED_PATHS.about(names.get(0), OfferValidator.listed(names))));
+        return problems;
     }
 
     /**

@@ -19,23 +19,12 @@ import org.jspecify.annotations.Nullable;
  * The settings for connecting to an application's endpoints. If several backends announce the application, the settings
  * of one backend apply to all endpoints.
  *
- * @param authorities the trusted CAs, or empty to use the JDK's trust store
- * @param serverName the name that the endpoint's certificate must match, or empty to use the first exact domain
- * @param insecure whether any certificate is accepted
+ * @param tls how to verify the endpoint's certificate. If it has no server name, the first exact domain is used
  * @param hsts the HSTS header to send, if any
  */
-record ConnectionTerms(
-        List<X509Certificate> authorities,
-        Optional<String> serverName,
-        boolean insecure,
-        ProxyProtocol proxyProtocol,
-        Optional<HstsSpec> hsts) {
+record ConnectionTerms(EndpointTlsSpec tls, ProxyProtocol proxyProtocol, Optional<HstsSpec> hsts) {
     static final ConnectionTerms DEFAULT =
-            new ConnectionTerms(List.of(), Optional.empty(), false, ProxyProtocol.NONE, Optional.empty());
-
-    ConnectionTerms {
-        authorities = List.copyOf(authorities);
-    }
+            new ConnectionTerms(EndpointTlsSpec.DEFAULT, ProxyProtocol.NONE, Optional.empty());
 
     /**
      * Parses the options of an announced application.
@@ -48,12 +37,14 @@ record ConnectionTerms(
             return DEFAULT;
         }
         ApplicationOptions.BackendTls tls = options.backendTls();
-        String ca = tls == null ? null : tls.ca();
+        EndpointTlsSpec verification = EndpointTlsSpec.DEFAULT;
+        if (tls != null) {
+            List<X509Certificate> authorities = tls.ca() == null ? List.of() : CertificateChains.authorities(tls.ca());
+            verification = new EndpointTlsSpec(authorities, Optional.ofNullable(tls.serverName()), tls.insecure());
+        }
         ApplicationOptions.Hsts hsts = options.hsts();
         return new ConnectionTerms(
-                ca == null ? List.of() : CertificateChains.authorities(ca),
-                Optional.ofNullable(tls == null ? null : tls.serverName()),
-                tls != null && tls.insecure(),
+                verification,
                 proxyProtocol(options.proxyProtocol()),
                 Optional.ofNullable(
                         hsts == null
@@ -69,18 +60,13 @@ record ConnectionTerms(
 
     /** Returns a copy whose HSTS header omits {@code includeSubDomains}. */
     ConnectionTerms withoutSubdomains() {
-        return new ConnectionTerms(
-                authorities,
-                serverName,
-                insecure,
-                proxyProtocol,
-                hsts.map(header -> new HstsSpec(header.maxAge(), false)));
+        return new ConnectionTerms(tls, proxyProtocol, hsts.map(header -> new HstsSpec(header.maxAge(), false)));
     }
 
     /** @param domain the default server name, or empty to use the endpoint's address */
     ConnectionSpec toSpec(ApplicationProtocol protocol, Optional<String> domain) {
-        EndpointTlsSpec tls = protocol == ApplicationProtocol.HTTPS
-                ? new EndpointTlsSpec(authorities, serverName.or(() -> domain), insecure)
+        EndpointTlsSpec verification = protocol == ApplicationProtocol.HTTPS
+                ? new EndpointTlsSpec(tls.authorities(), tls.serverName().or(() -> domain), tls.insecure())
                 : EndpointTlsSpec.DEFAULT;
         return new ConnectionSpec(
                 switch (protocol) {
@@ -89,7 +75,7 @@ record ConnectionTerms(
                     case H2C -> EndpointProtocol.H2C;
                     case TCP, TLS, UDP -> EndpointProtocol.RAW;
                 },
-                tls,
+                verification,
                 proxyProtocol);
     }
 }

@@ -2,13 +2,11 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.TcpListenerSpec;
-import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,27 +26,7 @@ import java.util.stream.Stream;
  * Works out what this load balancer announces to its parents in a tree. It starts from the proxy's spec, so that routes
  * that were rejected or lost to another application are not announced.
  */
-final class ExportedUpstreams {
-
-    private final ApplicationDefaults defaults;
-    private final OperatorDecisions decisions;
-
-    /** Routes by application, listener and host. A TCP or UDP listener has no hosts. */
-    private final Map<String, Map<String, Map<String, Set<String>>>> routes = new HashMap<>();
-
-    private ExportedUpstreams(ProxySpec spec, ApplicationDefaults defaults, OperatorDecisions decisions) {
-        this.defaults = defaults;
-        this.decisions = decisions;
-        spec.routes().forEach(route -> add(route.upstream(), route.listener(), route.host(), route.pathPrefixes()));
-        spec.tls().passthroughs().forEach(one -> add(one.upstream(), one.listener(), one.host(), List.of("/")));
-        for (ListenerSpec listener : spec.listeners()) {
-            if (listener instanceof TcpListenerSpec tcp) {
-                hosts(tcp.upstream(), tcp.name());
-            } else if (listener instanceof UdpListenerSpec udp) {
-                hosts(udp.upstream(), udp.name());
-            }
-        }
-    }
+record ExportedUpstreams(AssignedRoutes routes, ApplicationDefaults defaults, OperatorDecisions decisions) {
 
     /**
      * Returns the upstreams to announce to parent load balancers, namely those with endpoints and routes.
@@ -58,10 +36,11 @@ final class ExportedUpstreams {
      */
     static List<ExportedUpstream> of(
             ProxySpec spec,
+            AssignedRoutes routes,
             Map<String, RegisteredApplication> applications,
             ApplicationDefaults defaults,
             OperatorDecisions decisions) {
-        ExportedUpstreams finder = new ExportedUpstreams(spec, defaults, decisions);
+        ExportedUpstreams finder = new ExportedUpstreams(routes, defaults, decisions);
         List<ExportedUpstream> all = spec.upstreams().stream()
                 .flatMap(upstream -> Stream.ofNullable(applications.get(upstream.name()))
                         .flatMap(known -> finder.served(upstream, known).stream()))
@@ -77,24 +56,26 @@ final class ExportedUpstreams {
                 .toList();
     }
 
-    private Map<String, Set<String>> hosts(String application, String listener) {
-        return routes.computeIfAbsent(application, name -> new HashMap<>())
-                .computeIfAbsent(listener, name -> new TreeMap<>());
-    }
-
-    private void add(String application, String listener, String host, List<String> paths) {
-        hosts(application, listener)
-                .computeIfAbsent(host, name -> new TreeSet<>())
-                .addAll(paths);
+    /** Returns an application's paths by port and host. A TCP or UDP port has no hosts. */
+    private Map<ListenPort, Map<String, Set<String>>> pathsOf(String application) {
+        Map<ListenPort, Map<String, Set<String>>> byPort = new HashMap<>();
+        for (Route route : routes.of(application)) {
+            Map<String, Set<String>> byHost = byPort.computeIfAbsent(ListenPort.of(route), port -> new TreeMap<>());
+            if (!route.kind().takesWholePort()) {
+                String path = route.kind() == Route.Kind.HTTP ? route.path() : "/";
+                byHost.computeIfAbsent(route.host(), host -> new TreeSet<>()).add(path);
+            }
+        }
+        return byPort;
     }
 
     private Optional<ExportedUpstream> served(UpstreamSpec upstream, RegisteredApplication application) {
-        Map<String, Map<String, Set<String>>> byListener = routes.getOrDefault(upstream.name(), Map.of());
+        Map<ListenPort, Map<String, Set<String>>> byListener = pathsOf(upstream.name());
         List<Offer> serving = application.servingOffers();
         serving.removeIf(offer -> !offer.answers());
         List<Offer> trusted = application.mostTrusted();
         Predicate<Offer> routed = offer -> !offer.routes().isEmpty()
-                && byListener.containsKey(offer.routes().listenPort().toString());
+                && byListener.containsKey(offer.routes().listenPort());
         if (serving.isEmpty() || trusted.isEmpty()) {
             return Optional.empty();
         }
@@ -108,7 +89,7 @@ final class ExportedUpstreams {
                             first.protocol(),
                             port,
                             first.terms().listenPort(),
-                            byListener.getOrDefault(first.routes().listenPort().toString(), Map.of()),
+                            byListener.getOrDefault(first.routes().listenPort(), Map.of()),
                             serving.stream()
                                     .filter(routed)
                                     .anyMatch(offer -> offer.routes().port() != port),

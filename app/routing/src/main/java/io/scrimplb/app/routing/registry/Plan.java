@@ -3,8 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
-import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -48,43 +47,35 @@ public final class Plan {
      * @param applications the table, which the plan takes over and the caller must no longer modify
      * @param previous supplies the unchanged parts; null for the first plan
      */
-    Plan(
-            Sources sources,
-            PlanPolicy policy,
-            ApplicationTable applications,
-            @Nullable Rollouts rollouts,
-            @Nullable Plan previous,
-            Moment now) {
+    Plan(Sources sources, PlanPolicy policy, ApplicationTable applications, @Nullable Plan previous, Moment now) {
+
         this.sources = sources;
         this.policy = policy;
         this.time = now;
         this.applications = applications;
         Map<String, RegisteredApplication> byName = applications.applications();
-        List<Finding> findings = new ArrayList<>();
-        applications
-                .refusals()
-                .forEach((source, reasons) -> reasons.forEach(reason -> findings.add(new Finding(reason, source))));
-        ProblemFinder.findMissingBackends(sources, applications, findings);
+        ProblemFinder finder = new ProblemFinder(sources, byName, now.wall());
+        applications.refusals().forEach((source, reasons) -> reasons.forEach(reason -> finder.add(reason, source)));
+        finder.findMissingBackends(applications);
 
         routes = AssignedRoutes.assign(applications, policy, previous == null ? null : previous.routes);
         decisions = OperatorDecisions.of(policy.operator().shared(), sources, now.wall());
-        SpecDerivation derivation = new SpecDerivation(policy.operator(), routes, applications, findings);
+        SpecDerivation derivation = new SpecDerivation(policy.operator(), routes, applications, finder);
         applicationPlanner = new ApplicationPlanner(sources, policy, decisions, derivation.listeners(), now);
         List<ApplicationPlanner.Planned> memo = previous == null
                 ? List.of()
                 : applicationPlanner.reusable(previous.applicationPlanner, previous.planned);
-        planned = applicationPlanner.planAll(applications, routes, rollouts, memo);
-        ProxySpec derived = derivation.derive(upstreams(findings), byName, policy.material(), findings);
+        planned = applicationPlanner.planAll(applications, routes, memo);
+        ProxySpec derived = derivation.derive(upstreams(), policy.material());
         spec = previous == null ? withRevision(derived, 1) : previous.nextRevision(derived);
 
-        findings.addAll(ProblemFinder.openPorts(spec, byName, sources));
+        finder.findOpenPorts(spec);
         certificateQuota = previous == null ? new CertificateQuota() : previous.certificateQuota.next(now.uptime());
-        certificateHosts = findCertificateHosts(findings);
-        ProblemFinder.findUnusedSettings(policy.operator().shared(), applications, findings);
-        findings.addAll(applications.closed().findings(routes, byName, now));
-        ProblemFinder finder = new ProblemFinder(sources, byName, now.wall());
-        List<Problem> problems = finder.find(
-                routes.assignment(), planned, findings, previous == null ? List.of() : previous.status.problems());
+        certificateHosts = findCertificateHosts(finder);
+        finder.findUnusedSettings(policy.operator().shared());
+        applications.closed().problems(routes, byName, now).forEach(finder::add);
+        List<Problem> problems =
+                finder.find(routes.assignment(), planned, previous == null ? List.of() : previous.status.problems());
         refusals = finder.bySource();
         status = describe(problems);
         deadline = Uptime.earliest(
@@ -121,7 +112,12 @@ public final class Plan {
         return status;
     }
 
-    Map<String, Claims> certificateHosts() {
+    /**
+     * Returns the hosts for which a certificate may be ordered, each with the rights of the tenant or operator that
+     * serves it. These are the hosts whose TLS is terminated here, including wildcards other than {@code *}. Hosts
+     * beyond a tenant's quota are omitted.
+     */
+    public Map<String, Claims> certificateHosts() {
         return certificateHosts;
     }
 
@@ -130,14 +126,32 @@ public final class Plan {
         return List.copyOf(refusals.getOrDefault(source.handle(), Set.of()));
     }
 
-    long heapBytes() {
-        return planned.stream().mapToLong(ApplicationPlanner.Planned::heapBytes).sum();
+    /** Returns the planner's decisions about versions, for each application that has a rollout. */
+    Map<String, RolloutSnapshot> rollouts() {
+        Map<String, RolloutSnapshot> rollouts = new HashMap<>();
+        for (ApplicationPlanner.Planned result : planned) {
+            RegisteredApplication application = result.application();
+            if (application.rollout() != RolloutSnapshot.NONE) {
+                rollouts.put(application.name(), application.rollout());
+            }
+        }
+        return rollouts;
     }
 
-    List<ExportedUpstream> served() {
+    /**
+     * Returns the estimated heap usage of all applications, including static backends and recently stopped
+     * applications. The estimate adds 50% for traffic history and announcements.
+     */
+    public long heapBytes() {
+        return planned.stream().mapToLong(ApplicationPlanner.Planned::heapBytes).sum() * 3 / 2;
+    }
+
+    /** Returns the applications to announce to parent load balancers, with their routes and endpoints. */
+    public List<ExportedUpstream> served() {
         if (served == null) {
             served = ExportedUpstreams.of(
                     spec,
+                    routes,
                     applications.applications(),
                     policy.operator().claims().defaults(),
                     decisions);
@@ -170,12 +184,11 @@ public final class Plan {
         return RouteChanges.of(before.spec, spec, changed);
     }
 
-    private List<UpstreamSpec> upstreams(List<Finding> findings) {
+    private List<UpstreamSpec> upstreams() {
         List<UpstreamSpec> upstreams = new ArrayList<>(planned.size());
         for (ApplicationPlanner.Planned result : planned) {
             if (result.upstream() != null) {
                 upstreams.add(result.upstream());
-                result.upstreamFindings().forEach(findings::add);
             }
         }
         return upstreams;
@@ -202,12 +215,12 @@ public final class Plan {
         return new RegistryStatus(members, statuses, leases, problems, ownSettings);
     }
 
-    private Map<String, Claims> findCertificateHosts(List<Finding> findings) {
+    private Map<String, Claims> findCertificateHosts(ProblemFinder finder) {
         RouteAssignment assignment = routes.assignment();
         Set<String> decrypted = SpecDerivation.terminatedHosts(spec);
         assignment.withoutCertificate(certificateQuota).forEach((host, application) -> {
             if (decrypted.remove(host)) {
-                findings.add(new Finding(RegistryProblem.TOO_MANY_CERTIFICATE_NAMES.about(application, host)));
+                finder.add(RegistryProblem.TOO_MANY_CERTIFICATE_NAMES.about(application, host));
             }
         });
         Map<String, Claims> rights = assignment.rightsByHost();

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.MemberFacts;
@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,30 +32,23 @@ import org.jspecify.annotations.Nullable;
 public final class Planner {
     private final @Nullable Plan previous;
     private final ApplicationTable applications;
-    private final Consumer<InetSocketAddress> abandoned;
+    private final List<InetSocketAddress> abandoned = new ArrayList<>();
     private Sources sources;
     private PlanPolicy policy;
     private Moment now;
 
-    /**
-     * Starts the first plan.
-     *
-     * @param abandoned receives the TCP endpoints of backends that have left or moved to another address. Requests may still
-     *     be waiting for an answer from them
-     */
-    Planner(PlanPolicy policy, ApplicationQuota quota, Moment now, Consumer<InetSocketAddress> abandoned) {
+    /** Starts the first plan. */
+    Planner(PlanPolicy policy, ApplicationQuota quota, Moment now) {
         this.previous = null;
         this.applications = new ApplicationTable(policy.operator().claims(), quota);
-        this.abandoned = abandoned;
         this.sources = Sources.NONE;
         this.policy = policy;
         this.now = now;
     }
 
-    Planner(Plan previous, Consumer<InetSocketAddress> abandoned) {
+    Planner(Plan previous) {
         this.previous = previous;
         this.applications = new ApplicationTable(previous.applications());
-        this.abandoned = abandoned;
         this.sources = previous.sources();
         this.policy = previous.policy();
         this.now = previous.time();
@@ -76,11 +68,12 @@ public final class Planner {
      * @param merged the changes to the blocked routes, for example from {@code scrimp remove}
      */
     static Plan plan(Sources sources, List<ClosedPath> merged, PlanPolicy policy, Plan previous, Moment now) {
-        Planner planner = new Planner(previous, endpoint -> {});
+        Planner planner = new Planner(previous);
         planner.advance(sources, policy, now);
         planner.merge(merged);
         planner.expire();
-        return planner.finish(null);
+        planner.applications.followRivals(now.wall());
+        return new Plan(planner.sources, policy, planner.applications, previous, now);
     }
 
     /**
@@ -211,7 +204,7 @@ public final class Planner {
                     .collect(Collectors.toSet());
             oldEndpoints.stream()
                     .filter(endpoint -> !hosts.isEmpty() && !hosts.contains(endpoint.getAddress()))
-                    .forEach(abandoned);
+                    .forEach(abandoned::add);
         }
     }
 
@@ -237,8 +230,8 @@ public final class Planner {
     private void retain(List<MemberSource> away) {
         if (!away.isEmpty()) {
             applications.retain(away.stream().map(Source::handle).collect(Collectors.toSet()));
-            away.forEach(
-                    backend -> applications.endpoints(backend.handle()).tcp().forEach(abandoned));
+            away.forEach(backend ->
+                    abandoned.addAll(applications.endpoints(backend.handle()).tcp()));
         }
     }
 
@@ -365,21 +358,21 @@ public final class Planner {
     }
 
     /**
-     * Completes the plan. Once this method has succeeded, the planner must not be used again.
-     *
-     * @param rollouts decides which versions get requests; null to keep the decisions of the previous plan
+     * Returns the TCP endpoints of the backends that have left or moved to another address since the previous call.
+     * Requests may still be waiting for a response from these endpoints.
      */
-    Plan finish(@Nullable Rollouts rollouts) {
-        // Rollouts and filters depend on each other, so plan the rollouts twice. The first pass decides which version
-        // supplies an application's filters. Then followRivals excludes endpoints with different filters, and the
-        // second pass takes those exclusions into account.
-        if (rollouts != null) {
-            applications.planVersions(rollouts, true, sources.isSettled(), now.wall());
-        }
-        applications.followRivals(now.wall());
-        if (rollouts != null) {
-            applications.planVersions(rollouts, false, sources.isSettled(), now.wall());
-        }
-        return new Plan(sources, policy, applications, rollouts, previous, now);
+    List<InetSocketAddress> takeAbandoned() {
+        List<InetSocketAddress> taken = List.copyOf(abandoned);
+        abandoned.clear();
+        return taken;
+    }
+
+    /**
+     * Decides which versions get requests, and completes the plan. The decisions are in {@link Plan#rollouts}. Once this
+     * method has succeeded, the planner must not be used again.
+     */
+    Plan finish(RolloutInput rollouts) {
+        applications.planVersions(rollouts);
+        return new Plan(sources, policy, applications, previous, now);
     }
 }

@@ -15,12 +15,12 @@ import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -55,14 +55,12 @@ final class ProblemFinder {
     }
 
     /** Returns the problems of a plan. Problems that are also in {@code previous} keep their timestamp. */
-    List<Problem> find(
-            RouteAssignment assignment,
-            List<ApplicationPlanner.Planned> planned,
-            List<Finding> others,
-            List<Problem> previous) {
-        others.forEach(this::add);
+    List<Problem> find(RouteAssignment assignment, List<ApplicationPlanner.Planned> planned, List<Problem> previous) {
+
         for (ApplicationPlanner.Planned result : planned) {
-            result.offerFindings().forEach(this::add);
+            for (Finding finding : result.findings()) {
+                add(finding.problem(), finding.source());
+            }
             RegisteredApplication application = result.application();
             for (Problem loss : assignment.losses(application.name())) {
                 boolean shown = false;
@@ -70,7 +68,7 @@ final class ProblemFinder {
                     shown |= tell(offer.source(), loss);
                 }
                 if (shown) {
-                    add(new Finding(loss));
+                    add(loss);
                 }
             }
         }
@@ -85,17 +83,19 @@ final class ProblemFinder {
         return dated.get();
     }
 
-    static List<Finding> ofOffers(RegisteredApplication application) {
-        List<Finding> findings = new ArrayList<>();
+    static void checkOffers(RegisteredApplication application, List<Finding> findings) {
         Subject subject = Subject.application(application.name());
         for (Offer offer : application.offers()) {
             offer.refusals()
                     .forEach(refusal -> findings.add(new Finding(refusal.withSubject(subject), offer.source())));
         }
-        findings.addAll(leftOut(application));
-        unserved(application).ifPresent(findings::add);
-        findings.addAll(overruled(application));
-        return List.copyOf(findings);
+        findLeftOut(application, findings);
+        RolloutPlan plan = application.plan();
+        if (plan.isBlocked()) {
+            findings.add(new Finding(RegistryProblem.NO_VERSION_MAY_SERVE.about(
+                    application.name(), plan.versions().get(0).sentence())));
+        }
+        findOverruled(application, findings);
     }
 
     /** Returns the rejection messages to send to each member, by handle. */
@@ -113,12 +113,6 @@ final class ProblemFinder {
         Finding(Problem problem) {
             this(problem, null);
         }
-
-        /** Creates a finding about an application's settings, addressed to the backend that announced them. */
-        static Finding ofSettings(Problem problem, RegisteredApplication application) {
-            return new Finding(
-                    problem, application.decisiveOffer().map(Offer::source).orElse(null));
-        }
     }
 
     /** Formats each problem as one line, to be sent to the backend or API client that caused it. */
@@ -128,28 +122,40 @@ final class ProblemFinder {
                 .toList();
     }
 
-    private void add(Finding finding) {
-        String source = finding.source();
-        if (source != null && !tell(source, finding.problem())) {
+    /** Reports a problem to the operators only. */
+    void add(Problem problem) {
+        add(problem, null);
+    }
+
+    /** Reports a problem to the operators, and to the backend or lease {@code source} that caused it. */
+    void add(Problem problem, @Nullable String source) {
+        if (source != null && !tell(source, problem)) {
             return;
         }
-        if (isShown(finding) && found.size() < MAX_PROBLEMS) {
-            found.add(finding.problem().withSince(now));
+        if (isShown(problem, source) && found.size() < MAX_PROBLEMS) {
+            found.add(problem.withSince(now));
         }
+    }
+
+    /** Reports a problem with an application's settings, also to the backend that announced them. */
+    void addForSettings(Problem problem) {
+        RegisteredApplication application =
+                Objects.requireNonNull(applications.get(problem.subject().name()));
+        add(problem, application.decisiveOffer().map(Offer::source).orElse(null));
     }
 
     /**
      * Returns whether to show a problem to operators. Only a limited number are shown per tenant, and each call counts
      * toward that limit. The limit does not affect what the tenant's own backends are told.
      */
-    private boolean isShown(Finding finding) {
-        Subject subject = finding.problem().subject();
+    private boolean isShown(Problem problem, @Nullable String source) {
+        Subject subject = problem.subject();
         RegisteredApplication application = applications.get(subject.name());
         String tenant = "";
         if (subject.kind().equals(Subject.APPLICATION) && application != null && !application.isTrusted()) {
             tenant = application.tenant();
-        } else if (finding.source() != null
-                && sources.get(finding.source()) instanceof Source.Lease lease
+        } else if (source != null
+                && sources.get(source) instanceof Source.Lease lease
                 && !lease.facts().claims().unlimited()) {
             tenant = LeasedEndpoint.owner(lease.facts().claims());
         }
@@ -175,8 +181,7 @@ final class ProblemFinder {
      * localhost, which the application may trust. The same holds if that backend runs on this machine and bypasses the
      * tunnel. TCP ports behind a child load balancer are skipped, because the child reports them itself.
      */
-    static List<Finding> openPorts(ProxySpec spec, Map<String, RegisteredApplication> applications, Sources sources) {
-        List<Finding> findings = new ArrayList<>();
+    void findOpenPorts(ProxySpec spec) {
         for (UpstreamSpec upstream : spec.upstreams()) {
             RegisteredApplication application =
                     upstream.connection().protocol() == EndpointProtocol.RAW ? applications.get(upstream.name()) : null;
@@ -193,19 +198,18 @@ final class ProblemFinder {
                                         && !member.isAway()
                                         && member.hasTunnel()));
                 if (local && !offer.isChild() && offer.routes().kind() == Route.Kind.TCP) {
-                    findings.add(new Finding(
+                    add(
                             RegistryProblem.PORT_OPEN_TO_ALL.about(
                                     application.name(), offer.routes().listenPort(), offer.source()),
-                            offer.source()));
+                            offer.source());
                 } else if (mayAmplify(offer)) {
-                    findings.add(new Finding(
+                    add(
                             RegistryProblem.UDP_PORT_MAY_AMPLIFY.about(
                                     application.name(), offer.routes().listenPort()),
-                            offer.source()));
+                            offer.source());
                 }
             }
         }
-        return findings;
     }
 
     private static boolean mayAmplify(Offer offer) {
@@ -218,9 +222,8 @@ final class ProblemFinder {
      * Reports the backends of {@code application} that get no requests because they have the wrong token, filters or
      * protocol.
      */
-    private static List<Finding> leftOut(RegisteredApplication application) {
+    private static void findLeftOut(RegisteredApplication application, List<Finding> findings) {
         ApplicationProtocol protocol = application.protocol();
-        List<Finding> findings = new ArrayList<>();
         for (Offer offer : application.offers()) {
             Problem why = null;
             if (application.isExcluded(offer)) {
@@ -238,7 +241,6 @@ final class ProblemFinder {
                 findings.add(new Finding(why, offer.source()));
             }
         }
-        return findings;
     }
 
     /**
@@ -264,27 +266,13 @@ final class ProblemFinder {
         return problem.withCause(reason.about(application.name(), offer.source()));
     }
 
-    /**
-     * Reports an application that answers 503 because none of its running versions may get requests. For example, they
-     * may all have been rolled back.
-     */
-    private static Optional<Finding> unserved(RegisteredApplication application) {
-        RolloutPlan plan = application.plan();
-        if (!plan.isBlocked()) {
-            return Optional.empty();
-        }
-        return Optional.of(new Finding(RegistryProblem.NO_VERSION_MAY_SERVE.about(
-                application.name(), plan.versions().get(0).sentence())));
-    }
-
     /** Reports each endpoint whose settings or filters differ from those that the application uses. */
-    private static List<Finding> overruled(RegisteredApplication application) {
+    private static void findOverruled(RegisteredApplication application, List<Finding> findings) {
         Optional<Offer> decisive = application.decisiveOffer();
         if (decisive.isEmpty()) {
-            return List.of();
+            return;
         }
         Offer.Terms inForce = decisive.get().terms();
-        List<Finding> findings = new ArrayList<>();
         for (Offer offer : application.offersInUse().stream()
                 .flatMap(all -> all.byEndpoint().stream())
                 .toList()) {
@@ -308,7 +296,6 @@ final class ProblemFinder {
                         offer.source()));
             }
         }
-        return findings;
     }
 
     /**
@@ -324,25 +311,25 @@ final class ProblemFinder {
      * Reports backends that left without announcing their shutdown, unless other backends have taken over all their
      * applications.
      */
-    static void findMissingBackends(Sources sources, ApplicationTable applications, List<Finding> findings) {
-        Set<InetSocketAddress> needed = applications.neededEndpoints();
-        Set<String> neededSources = applications.neededSources();
+    void findMissingBackends(ApplicationTable table) {
+        Set<InetSocketAddress> needed = table.neededEndpoints();
+        Set<String> neededSources = table.neededSources();
         for (MemberSource known : sources.away()) {
             // A missing load balancer is reported separately.
             if (known.away().missing() && known.isBackend() && neededSources.contains(known.handle())) {
                 // Show a tenant's backend by its handle, not its name. A tenant chooses the name itself, and could use
                 // it to impersonate another machine.
                 String name = known.isTrusted() ? known.name() : known.handle();
-                ApplicationTable.Endpoints endpoints = applications.endpoints(known.handle());
+                ApplicationTable.Endpoints endpoints = table.endpoints(known.handle());
                 List<InetSocketAddress> checked =
                         endpoints.tcp().stream().filter(needed::contains).toList();
                 boolean unreachable = checked.isEmpty()
                         ? endpoints.areInTunnel()
-                        : applications.unreachable().keySet().containsAll(checked);
-                findings.add(new Finding(
+                        : table.unreachable().keySet().containsAll(checked);
+                add(
                         unreachable
                                 ? RegistryProblem.BACKEND_UNREACHABLE.about(name)
-                                : RegistryProblem.BACKEND_MISSING.about(name)));
+                                : RegistryProblem.BACKEND_MISSING.about(name));
             }
         }
     }
@@ -352,18 +339,18 @@ final class ProblemFinder {
      * the operator configures {@code blog}, but only the tenant's {@code blog@example.com} exists. The settings then
      * have no effect, and the tenant's application may be unprotected.
      */
-    static void findUnusedSettings(SharedConfig shared, ApplicationTable applications, List<Finding> findings) {
+    void findUnusedSettings(SharedConfig shared) {
         if (shared.applications().isEmpty()) {
             return;
         }
-        for (String name : applications.namesOf(application -> ApplicationNames.isQualified(application.name()))) {
+        for (String name : applications.keySet()) {
             String plain = UpstreamSpec.localName(name);
-            if (shared.applications().containsKey(plain)
+            if (ApplicationNames.isQualified(name)
+                    && shared.applications().containsKey(plain)
                     && shared.application(plain).owner().isEmpty()
                     && !hasOwnSettings(shared, name, plain)
-                    && !applications.applications().containsKey(plain)) {
-                findings.add(new Finding(
-                        RegistryProblem.SETTINGS_NOT_FOR_TENANT.about(name, plain, ApplicationNames.ownerOf(name))));
+                    && !applications.containsKey(plain)) {
+                add(RegistryProblem.SETTINGS_NOT_FOR_TENANT.about(name, plain, ApplicationNames.ownerOf(name)));
             }
         }
     }

@@ -1,9 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.PlainHttp;
-import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
@@ -38,24 +36,24 @@ final class RedirectPortRoutes {
     private final ListenerTlsPolicy tls;
     private final RouteAssignment assignment;
     private final Map<String, RegisteredApplication> applications;
-    private final List<Finding> findings;
+    private final ProblemFinder problems;
 
     /** The routes derived so far. {@code taken} holds the paths that they occupy on each host. */
     private final List<RouteSpec> routes = new ArrayList<>();
 
     private final Map<String, Set<String>> taken = new HashMap<>();
 
-    /** @param findings receives a finding for each {@code plain-http} setting that cannot be honoured */
+    /** @param problems receives a problem for each {@code plain-http} setting that cannot be honoured */
     RedirectPortRoutes(
             RegistryPolicy policy,
             RouteAssignment assignment,
             Map<String, RegisteredApplication> applications,
-            List<Finding> findings) {
+            ProblemFinder problems) {
         this.policy = policy;
         this.tls = policy.claims().tls();
         this.assignment = assignment;
         this.applications = applications;
-        this.findings = findings;
+        this.problems = problems;
     }
 
     /** Returns the routes, or an empty list if there is no redirect port or it redirects every request. */
@@ -110,7 +108,7 @@ final class RedirectPortRoutes {
         // for all applications, because a default only applies where possible.
         if (!asks(Optional.of(policy.claims().defaults().settings().filters()))) {
 
-            elsewhere.forEach(name -> report(
+            elsewhere.forEach(name -> problems.addForSettings(
                     redirects
                             ? RegistryProblem.PLAIN_HTTP_ON_OTHER_PORT.about(name, tls.httpsPort())
                             : RegistryProblem.PLAIN_HTTP_WITHOUT_REDIRECT.about(name)));
@@ -140,17 +138,18 @@ final class RedirectPortRoutes {
                     .toList();
             if (!rights(name).allMatch(rights -> rights.allowsPort(port))) {
                 hosts.clear();
-                report(RegistryProblem.PLAIN_HTTP_NOT_IN_TOKEN.about(name, port));
+                problems.addForSettings(RegistryProblem.PLAIN_HTTP_NOT_IN_TOKEN.about(name, port));
             } else if (!policy.claims().allowsPort(port)) {
                 hosts.clear();
-                report(RegistryProblem.PLAIN_HTTP_NOT_ALLOWED.about(name, port));
+                problems.addForSettings(RegistryProblem.PLAIN_HTTP_NOT_ALLOWED.about(name, port));
             } else if (AuthBinding.usesOperatorsLogin(
                     policy, name, application(name).lastFilters().orElse(List.of()), hosts)) {
                 hosts.clear();
-                report(RegistryProblem.PLAIN_HTTP_EXPOSES_LOGIN.about(name));
+                problems.addForSettings(RegistryProblem.PLAIN_HTTP_EXPOSES_LOGIN.about(name));
             } else if (!shared.isEmpty()) {
                 shared.forEach(hosts::remove);
-                report(RegistryProblem.PLAIN_HTTP_ON_SHARED_HOST.about(name, OfferValidator.listed(shared)));
+                problems.addForSettings(
+                        RegistryProblem.PLAIN_HTTP_ON_SHARED_HOST.about(name, OfferValidator.listed(shared)));
             }
         }
         return exempt;
@@ -162,8 +161,7 @@ final class RedirectPortRoutes {
      */
     private boolean isWishOfTenant(String name) {
         return rights(name).anyMatch(rights -> !rights.unlimited())
-                && !asks(
-                        policy.claims().defaults().of(name, null, refusal -> {}).map(ApplicationSettings::filters));
+                && !asks(policy.claims().operatorSettings(name).map(ApplicationSettings::filters));
     }
 
     /**
@@ -215,9 +213,7 @@ final class RedirectPortRoutes {
 
     /** Returns the hosts that use TLS passthrough on the HTTPS port. */
     private List<String> passedOn() {
-        String listener = Integer.toString(tls.httpsPort());
-        return assignment.passthroughs().stream()
-                .filter(one -> one.listener().equals(listener))
+        return assignment.passthroughsByPort().getOrDefault(tls.httpsPort(), List.of()).stream()
                 .map(PassthroughSpec::host)
                 .toList();
     }
@@ -232,9 +228,5 @@ final class RedirectPortRoutes {
 
     private RegisteredApplication application(String name) {
         return Objects.requireNonNull(applications.get(name));
-    }
-
-    private void report(Problem problem) {
-        findings.add(Finding.ofSettings(problem, application(problem.subject().name())));
     }
 }

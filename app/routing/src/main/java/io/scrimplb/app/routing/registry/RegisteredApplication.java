@@ -4,16 +4,15 @@ import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
+import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
-import io.scrimplb.app.routing.rollout.RolloutState;
-import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.PathPrefix;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -79,7 +78,7 @@ final class RegisteredApplication implements Cloneable {
     private List<Offer> adopted = List.of();
 
     private @Nullable ApplicationProtocol protocol;
-    private RolloutPlan plan = RolloutPlan.NONE;
+    private RolloutSnapshot rollout = RolloutSnapshot.NONE;
 
     /**
      * Whether a backend has announced the application again since {@code plan} was computed. Set only if that plan
@@ -87,7 +86,6 @@ final class RegisteredApplication implements Cloneable {
      */
     private boolean planIsOutdated;
 
-    private RolloutState decisions = RolloutState.UNKNOWN;
     private FilterHolders holders = FilterHolders.NONE;
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
@@ -125,7 +123,7 @@ final class RegisteredApplication implements Cloneable {
                 && hasPlannedVersions()
                 && offers.size() == 1
                 && !isLeftover()
-                && plan.split().groups().isEmpty()) {
+                && plan().split().groups().isEmpty()) {
             // Nothing has changed. This is common, because a backend re-announces all its applications when any of them
             // changes.
             return this;
@@ -138,7 +136,7 @@ final class RegisteredApplication implements Cloneable {
         next.retained = retained.without(old -> old.source().equals(offer.source()));
         next.offers = new LinkedHashMap<>(offers);
         next.offers.put(offer.source(), sharingRoutes(offer));
-        next.planIsOutdated = !plan.split().groups().isEmpty();
+        next.planIsOutdated = !plan().split().groups().isEmpty();
         return next.settle(context);
     }
 
@@ -418,7 +416,7 @@ final class RegisteredApplication implements Cloneable {
             return known;
         }
         List<Offer> entries = entries(offers.values());
-        Rivals open = known.withoutSettled(entries).withoutAskedFor(entries(allOffers()), decisions);
+        Rivals open = known.withoutSettled(entries).withoutAskedFor(entries(allOffers()), rollout.state());
         return adopted.stream().reduce(open, Rivals::without, Rivals::and);
     }
 
@@ -437,7 +435,9 @@ final class RegisteredApplication implements Cloneable {
                 .toList();
         return containers.isEmpty() || isHeldBack(decisive)
                 ? known
-                : known.withInForce(decisive.rights(), ContainerProtection.of(containers, decisions.decidedAt()));
+                : known.withInForce(
+                        decisive.rights(),
+                        ContainerProtection.of(containers, rollout.state().decidedAt()));
     }
 
     /**
@@ -463,12 +463,12 @@ final class RegisteredApplication implements Cloneable {
             boolean undecided = isHeldBack(decisive) && isHeldBack(entry);
             boolean outdated = age == 0
                     ? offers.containsKey(entry.source()) || holders.isStranger(entry)
-                    : !undecided && (age > 0 || decisions.isReplaced(version));
+                    : !undecided && (age > 0 || rollout.state().isReplaced(version));
             if (outdated
                     && !isKeptOut(entry)
                     && known.newerThan(entry).isEmpty()
                     && !FilterHolders.admits(decisive, entry)) {
-                next = next.withWaiting(entry, decisive, decisions.decidedAt());
+                next = next.withWaiting(entry, decisive, rollout.state().decidedAt());
             }
         }
         return next;
@@ -564,7 +564,7 @@ final class RegisteredApplication implements Cloneable {
         if (candidates.size() > 1) {
             holders.choose(candidates).ifPresent(chosen -> candidates.removeIf(offer -> !offer.hasFiltersOf(chosen)));
         }
-        return first(candidates, offer -> offer.terms().version().equals(plan.current()))
+        return first(candidates, offer -> offer.terms().version().equals(plan().current()))
                 .or(() -> first(candidates, offer -> true));
     }
 
@@ -580,7 +580,7 @@ final class RegisteredApplication implements Cloneable {
             // them could leave the other endpoints unprotected.
             trusted.removeIf(Offer::isChild);
         }
-        if (plan.versions().size() > 1 && !trusted.stream().allMatch(this::isHeldBack)) {
+        if (plan().versions().size() > 1 && !trusted.stream().allMatch(this::isHeldBack)) {
             trusted.removeIf(this::isHeldBack);
         }
         return trusted;
@@ -588,7 +588,7 @@ final class RegisteredApplication implements Cloneable {
 
     private boolean isHeldBack(Offer offer) {
         return offer.byEndpoint().stream()
-                .allMatch(entry -> plan.holdsBack(entry.terms().version()));
+                .allMatch(entry -> plan().holdsBack(entry.terms().version()));
     }
 
     /**
@@ -634,38 +634,37 @@ final class RegisteredApplication implements Cloneable {
      * the rollout settings. For example, if the operator and a tenant both run the application, the operator's settings
      * also govern the tenant's version.
      *
-     * @param settled whether all members have announced their applications; see {@link Rollouts#plan}
+     * @param latest the rollout from which to continue
      */
-    RegisteredApplication withVersionsPlanned(Rollouts rollouts, boolean settled, Instant now, Context context) {
+    RegisteredApplication withVersionsPlanned(RolloutSnapshot latest, RolloutInput input, Context context) {
         RegisteredApplication next = copy();
-        next.planVersions(rollouts, settled, now, context);
+        next.planVersions(latest, input, context);
         // Keep this instance if nothing changed. Comparing the version lists by identity is enough, because every call
         // of settle() replaces the list.
-        return next.plannedVersions == plannedVersions && next.decisions.equals(decisions) ? this : next;
+        return next.plannedVersions == plannedVersions && next.rollout.equals(rollout) ? this : next;
     }
 
     boolean hasPlannedVersions() {
         return plannedVersions != null;
     }
 
-    private void planVersions(Rollouts rollouts, boolean settled, Instant now, Context context) {
-        RolloutPlan before = plan;
-        decisions = rollouts.state(name);
-        Rivals remaining = rivals.isEmpty() ? rivals : rivals.withoutAskedFor(entries(allOffers()), decisions);
+    private void planVersions(RolloutSnapshot latest, RolloutInput input, Context context) {
+        RolloutPlan before = plan();
+        Rivals remaining = rivals.isEmpty() ? rivals : rivals.withoutAskedFor(entries(allOffers()), latest.state());
         if (!remaining.equals(rivals)) {
             rivals = remaining;
             settle(context);
         }
         List<OfferedVersion> versions = plannedVersions == null ? offeredVersions() : plannedVersions;
-        plan = rollouts.plan(name, versions, settled, now);
+        rollout = latest.withVersions(versions, input);
         // Recompute the routes and endpoints for the new rollout plan. This can bring a departed backend back into use
         // as a fallback. If that changes the list of running versions, plan again.
-        if (!plan.equals(before) || !retained.isEmpty() || planIsOutdated) {
+        if (!plan().equals(before) || !retained.isEmpty() || planIsOutdated) {
             planIsOutdated = false;
             settle(context);
             List<OfferedVersion> next = offeredVersions();
             if (!next.equals(versions)) {
-                plan = rollouts.plan(name, next, settled, now);
+                rollout = rollout.withVersions(next, input);
                 settle(context);
                 next = offeredVersions();
             }
@@ -679,7 +678,7 @@ final class RegisteredApplication implements Cloneable {
         Set<String> deciding = trusted.stream().map(Offer::source).collect(Collectors.toSet());
         RolloutSettings forOthers = trusted.stream()
                 .max(Comparator.comparing(offer -> offer.terms().version()))
-                .map(RegisteredApplication::rollout)
+                .map(RegisteredApplication::rolloutSettings)
                 .orElse(RolloutSettings.DEFAULT);
         // Include the versions that get no requests because their filters differ. The operator can promote only
         // versions that the rollout knows about.
@@ -690,17 +689,22 @@ final class RegisteredApplication implements Cloneable {
         return Stream.concat(availableOffers().stream(), keptOut)
                 .filter(offer -> !offer.endpoints().isEmpty())
                 .map(offer -> offer.offeredVersion(
-                        deciding.contains(offer.source()) ? rollout(offer) : forOthers, rivals.leftOutAfter(offer)))
+                        deciding.contains(offer.source()) ? rolloutSettings(offer) : forOthers,
+                        rivals.leftOutAfter(offer)))
                 .toList();
     }
 
-    private static RolloutSettings rollout(Offer offer) {
+    private static RolloutSettings rolloutSettings(Offer offer) {
         return offer.terms().settings().map(ApplicationSettings::rollout).orElse(RolloutSettings.DEFAULT);
     }
 
     /** Returns the rollout plan computed by the latest call to {@link #planVersions}. */
     RolloutPlan plan() {
-        return plan;
+        return rollout.plan();
+    }
+
+    RolloutSnapshot rollout() {
+        return rollout;
     }
 
     private static Optional<Offer> first(Collection<Offer> offers, Predicate<Offer> condition) {
@@ -781,13 +785,13 @@ final class RegisteredApplication implements Cloneable {
      * to another application.
      */
     private List<Offer> serving(List<Offer> among) {
-        return plan.split().groups().isEmpty()
+        return plan().split().groups().isEmpty()
                 ? among
                 : among.stream()
                         .filter(offer -> (planIsOutdated && requests.contains(offer.request()))
                                 || !offer.byEndpoint().stream()
                                         .allMatch(one ->
-                                                plan.keepsWaiting(one.terms().version())))
+                                                plan().keepsWaiting(one.terms().version())))
                         .toList();
     }
 

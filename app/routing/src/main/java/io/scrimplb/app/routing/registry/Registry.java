@@ -113,7 +113,7 @@ public final class Registry {
         this.clockSteps = new ClockSteps(startedAt, startNanos);
         var addresses = new EndpointAddressRules(interfaces.get(), policy.forbiddenEndpoints(), Set.of(), Set.of());
         var first = new PlanPolicy(policy, TokenDomains.NONE, addresses, material, false);
-        this.planner = new Planner(first, quota, now(), reachability::add);
+        this.planner = new Planner(first, quota, now());
     }
 
     /** Returns the current routing plan, recomputing it first if anything has changed. */
@@ -122,8 +122,9 @@ public final class Registry {
             return plan;
         }
         update(planner.policy().withLimitedWait(limitedMembersWait()));
-        Plan next = planner.finish(rollouts);
-        planner = new Planner(next, reachability::add);
+        Plan next = planner.finish(rollouts.input(sources().isSettled(), clock.instant()));
+        rollouts.apply(next.rollouts());
+        planner = new Planner(next);
         plan = next;
         Set<InetSocketAddress> away = new HashSet<>();
         sources()
@@ -557,31 +558,9 @@ public final class Registry {
         return applications().applications().size();
     }
 
-    /**
-     * Returns the estimated heap usage of all applications, including static backends and recently stopped
-     * applications. The estimate adds 50% for traffic history and announcements.
-     */
-    public long heapBytes() {
-        return plan().heapBytes() * 3 / 2;
-    }
-
     /** Returns the desired state of the proxy. Its revision increases only when its content changes. */
     public ProxySpec spec() {
         return plan().spec();
-    }
-
-    /**
-     * Returns the hosts for which a certificate may be ordered, each with the rights of the tenant or operator that
-     * serves it. These are the hosts whose TLS is terminated here, including wildcards other than {@code *}. Hosts
-     * beyond a tenant's quota are omitted.
-     */
-    public Map<String, Claims> certificateHosts() {
-        return plan().certificateHosts();
-    }
-
-    /** Returns the applications to announce to parent load balancers, with their routes and endpoints. */
-    public List<ExportedUpstream> served() {
-        return plan().served();
     }
 
     /**
@@ -651,6 +630,7 @@ public final class Registry {
         plan = null;
         boolean changed = planner.advance(sources, policy, now());
         plan = before;
+        planner.takeAbandoned().forEach(reachability::add);
         return record(changed);
     }
 

@@ -60,7 +60,6 @@ final class RouteAssignment {
     private final Optional<String> console;
     private final SortedMap<Integer, List<RouteSpec>> routesByPort = new TreeMap<>();
     private final SortedMap<Integer, List<PassthroughSpec>> passthroughsByPort = new TreeMap<>();
-    private final List<PassthroughSpec> passthroughs = new ArrayList<>();
     /** The routes that applications requested but did not get, by application name and reason. */
     private final Map<String, Map<Obstacle, Loss>> losses = new HashMap<>();
     /** Caches whether each tenant's request for a host is rejected, and why. */
@@ -151,7 +150,6 @@ final class RouteAssignment {
                 .sorted()
                 .forEach(host -> assignment.blockWildcards(host, List.of()));
         assignment.console.ifPresent(host -> assignment.routeConsole(host, policy.claims()));
-        assignment.passthroughsByPort.forEach((port, ofPort) -> assignment.passthroughs.addAll(ofPort));
         assignment.earlier.clear();
         return assignment;
     }
@@ -195,7 +193,7 @@ final class RouteAssignment {
 
     /** Returns the TLS passthrough routes, ordered by port and host. */
     List<PassthroughSpec> passthroughs() {
-        return passthroughs;
+        return passthroughsByPort.values().stream().flatMap(List::stream).toList();
     }
 
     SortedMap<Integer, List<PassthroughSpec>> passthroughsByPort() {

@@ -101,8 +101,7 @@ public final class RouteChanges {
         List<UpstreamSpec> upstreams = spec.upstreams().stream()
                 .filter(one -> names.contains(one.name()))
                 .toList();
-        return new ProxySpec(
-                0, spec.listeners(), routes, upstreams, spec.tls(), spec.limits(), spec.timeouts(), List.of());
+        return spec.withRouting(routes, upstreams);
     }
 
     /** Compares two specs in full, without first filtering out their unchanged parts. */

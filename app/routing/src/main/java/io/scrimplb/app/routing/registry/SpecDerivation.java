@@ -4,7 +4,6 @@ import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CertificateSpec;
@@ -58,6 +57,8 @@ final class SpecDerivation {
     private final RegistryPolicy policy;
     private final AssignedRoutes assigned;
     private final RouteAssignment assignment;
+    private final Map<String, RegisteredApplication> applications;
+    private final ProblemFinder problems;
     private final SortedMap<ListenPort, ListenerSpec> listeners = new TreeMap<>();
     private final List<RouteSpec> routes = new ArrayList<>();
 
@@ -65,7 +66,9 @@ final class SpecDerivation {
      * Derives the listeners and the routes. The caller uses them to build the upstreams, and then passes the upstreams
      * to {@link #derive}.
      */
-    SpecDerivation(RegistryPolicy policy, AssignedRoutes assigned, ApplicationTable table, List<Finding> findings) {
+    SpecDerivation(RegistryPolicy policy, AssignedRoutes assigned, ApplicationTable table, ProblemFinder problems) {
+        this.problems = problems;
+        this.applications = table.applications();
         this.policy = policy;
         this.assigned = assigned;
         this.assignment = assigned.assignment();
@@ -92,7 +95,7 @@ final class SpecDerivation {
 
             open(port, ports);
         });
-        routes.addAll(new RedirectPortRoutes(policy, assignment, table.applications(), findings).derive());
+        routes.addAll(new RedirectPortRoutes(policy, assignment, applications, problems).derive());
         for (int port : assignment.passthroughsByPort().keySet()) {
 
             open(port, ports);
@@ -104,25 +107,22 @@ final class SpecDerivation {
     }
 
     /** @param upstreams the upstreams of the applications, in the order of their names. The list is modified */
-    ProxySpec derive(
-            List<UpstreamSpec> upstreams,
-            Map<String, RegisteredApplication> applications,
-            TlsMaterial material,
-            List<Finding> findings) {
+    ProxySpec derive(List<UpstreamSpec> upstreams, TlsMaterial material) {
+
         ListenerTlsPolicy tls = policy.claims().tls();
         RegistryPolicy.Forwarding forwarding = policy.forwarding();
         if (!forwarding.logins().isEmpty()
                 || upstreams.stream().anyMatch(one -> !one.filters().isEmpty() && AuthSpec.isAmong(one.filters()))) {
-            new AuthBinding(policy, assigned, applications, findings).bind(upstreams);
+            new AuthBinding(policy, assigned, applications, problems).bind(upstreams);
         }
-        addConsole(upstreams, findings);
+        addConsole(upstreams);
         if (assignment.hasClosedRoutes()) {
             upstreams.addAll(CLOSED);
         }
         if (tls.http3() && encryptedListeners(listeners.values()).isEmpty()) {
-            findings.add(new Finding(RegistryProblem.HTTP3_NEEDS_HTTPS.of().withCause(whyHttpsIsOff())));
+            problems.add(RegistryProblem.HTTP3_NEEDS_HTTPS.of().withCause(whyHttpsIsOff()));
         }
-        List<CertificateSpec> certificates = certificates(material, findings);
+        List<CertificateSpec> certificates = certificates(material);
         return new ProxySpec(
                 0,
                 List.copyOf(listeners.values()),
@@ -136,7 +136,7 @@ final class SpecDerivation {
     }
 
     /** Adds the console's upstream. The only default filters that apply to it are {@code allow} and {@code deny}. */
-    private void addConsole(List<UpstreamSpec> upstreams, List<Finding> findings) {
+    private void addConsole(List<UpstreamSpec> upstreams) {
         ClaimPolicy claims = policy.claims();
         if (claims.servesConsole()) {
             upstreams.add(UpstreamSpec.local(
@@ -147,8 +147,8 @@ final class SpecDerivation {
                             .toArray(FilterSpec[]::new)));
         } else {
             claims.consoleDomain()
-                    .ifPresent(domain -> findings.add(new Finding(
-                            RegistryProblem.CONSOLE_NEEDS_HTTPS.of(domain).withCause(whyHttpsIsOff()))));
+                    .ifPresent(domain -> problems.add(
+                            RegistryProblem.CONSOLE_NEEDS_HTTPS.of(domain).withCause(whyHttpsIsOff())));
         }
     }
 
@@ -168,24 +168,20 @@ final class SpecDerivation {
     }
 
     /** Returns the available certificates, or a self-signed certificate if there are none. */
-    private List<CertificateSpec> certificates(TlsMaterial material, List<Finding> findings) {
+    private List<CertificateSpec> certificates(TlsMaterial material) {
 
         Set<String> encrypted = encryptedListeners(listeners.values());
         if (encrypted.isEmpty() || !material.certificates().isEmpty()) {
             return material.certificates();
         }
+        RegistryProblem code = policy.claims().tls().on()
+                ? RegistryProblem.CERTIFICATE_NOT_READY
+                : RegistryProblem.CERTIFICATE_NOT_CONFIGURED;
         routes.stream()
                 .map(RouteSpec::listener)
                 .filter(encrypted::contains)
                 .distinct()
-                .forEach(listener -> findings.add(new Finding(
-                        policy.claims().tls().on()
-                                ? RegistryProblem.CERTIFICATE_NOT_READY
-                                        .about(listener)
-                                        .withKey(listener)
-                                : RegistryProblem.CERTIFICATE_NOT_CONFIGURED
-                                        .about(listener)
-                                        .withKey(listener))));
+                .forEach(listener -> problems.add(code.about(listener).withKey(listener)));
         return List.of(material.fallback().get());
     }
 

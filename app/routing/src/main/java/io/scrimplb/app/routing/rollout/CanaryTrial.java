@@ -9,43 +9,32 @@ import java.util.Map;
 
 /**
  * Collects the measurements of all load balancers for the canary and the current version during one step of an
- * automatic rollout. Not thread-safe.
+ * automatic rollout. Immutable.
+ *
+ * @param others the measurements of the other load balancers, by ID
+ * @param fitFor how long all canary endpoints have been healthy. The failure rate alone would not reveal a broken
+ *     endpoint, because the proxy soon stops sending requests to it
  */
-final class CanaryTrial {
+record CanaryTrial(
+        RolloutSettings.Automatic rules,
+        boolean downgrade,
+        Evidence own,
+        Map<String, Evidence> others,
+        Duration elapsed,
+        Duration fitFor) {
     /**
      * Maximum number of peers whose measurements are counted. A limit is needed because each restart gives a load
      * balancer a new ID.
      */
     static final int MAX_LOAD_BALANCERS = 64;
 
-    private final Map<String, Evidence> others = new HashMap<>();
-    private final RolloutSettings.Automatic rules;
-    private final boolean downgrade;
-    private Evidence own;
-    private Duration elapsed = Duration.ZERO;
-
-    /**
-     * How long all canary endpoints have been healthy. The failure rate alone would not reveal a broken endpoint,
-     * because the proxy soon stops sending requests to it.
-     */
-    private Duration fitFor = Duration.ZERO;
-
-    CanaryTrial(ApplicationVersion current, ApplicationVersion canary, RolloutSettings.Automatic rules) {
-        this.rules = rules;
-        this.downgrade = canary.isOlderThan(current);
-        this.own = new Evidence(canary, VersionSample.EMPTY, VersionSample.EMPTY, true);
+    static CanaryTrial start(ApplicationVersion current, ApplicationVersion canary, RolloutSettings.Automatic rules) {
+        var nothing = new Evidence(canary, VersionSample.EMPTY, VersionSample.EMPTY, true);
+        return new CanaryTrial(rules, canary.isOlderThan(current), nothing, Map.of(), Duration.ZERO, Duration.ZERO);
     }
 
     ApplicationVersion canary() {
         return own.version();
-    }
-
-    RolloutSettings.Automatic rules() {
-        return rules;
-    }
-
-    Evidence own() {
-        return own;
     }
 
     /**
@@ -53,18 +42,22 @@ final class CanaryTrial {
      *
      * @param fit whether all of the canary's endpoints are healthy
      */
-    void add(VersionSample current, VersionSample canary, boolean fit, Duration time) {
-        own = new Evidence(canary(), own.current().plus(current), own.canary().plus(canary), fit);
-        elapsed = elapsed.plus(time);
-        fitFor = fit ? fitFor.plus(time) : Duration.ZERO;
+    CanaryTrial withSamples(VersionSample current, VersionSample canary, boolean fit, Duration time) {
+        var sum =
+                new Evidence(canary(), own.current().plus(current), own.canary().plus(canary), fit);
+        return new CanaryTrial(
+                rules, downgrade, sum, others, elapsed.plus(time), fit ? fitFor.plus(time) : Duration.ZERO);
     }
 
     /** Replaces the measurements reported by another load balancer. */
-    void received(String from, Evidence evidence) {
-        if (evidence.version().equals(canary()) && (others.size() < MAX_LOAD_BALANCERS || others.containsKey(from))) {
-            others.put(from, evidence);
-            fitFor = evidence.fit() ? fitFor : Duration.ZERO;
+    CanaryTrial withReport(String from, Evidence evidence) {
+        if (!evidence.version().equals(canary())
+                || (others.size() >= MAX_LOAD_BALANCERS && !others.containsKey(from))) {
+            return this;
         }
+        Map<String, Evidence> next = new HashMap<>(others);
+        next.put(from, evidence);
+        return new CanaryTrial(rules, downgrade, own, next, elapsed, evidence.fit() ? fitFor : Duration.ZERO);
     }
 
     CanaryJudge.Verdict judge() {

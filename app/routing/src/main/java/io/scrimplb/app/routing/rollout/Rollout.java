@@ -1,22 +1,14 @@
 package io.scrimplb.app.routing.rollout;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.routing.rollout.RolloutMessage.Reach;
 import io.scrimplb.app.routing.rollout.RolloutPlan.Entry;
 import io.scrimplb.app.routing.rollout.RolloutState.Choice;
 import io.scrimplb.app.routing.rollout.RolloutState.Mark;
-import io.scrimplb.membership.ApplicationUsage.VersionState;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** One load balancer's view of the rollout of one application. Not thread-safe. */
 final class Rollout {
@@ -34,11 +26,7 @@ final class Rollout {
     static final Duration FORGET = Duration.ofMinutes(10);
 
     private final String application;
-    private RolloutState state;
-    private List<OfferedVersion> offered = List.of();
-    private RolloutPlan plan = RolloutPlan.NONE;
-    private @Nullable CanaryTrial trial;
-    private Optional<String> progress = Optional.empty();
+    private RolloutSnapshot snapshot;
 
     private final PeerReports reports = new PeerReports();
 
@@ -71,148 +59,94 @@ final class Rollout {
 
     Rollout(String application, RolloutState state, boolean asking) {
         this.application = application;
-        this.state = state;
+        this.snapshot = RolloutSnapshot.initial(state);
         this.asking = asking;
     }
 
-    /**
-     * Sets the versions of the application that are running, and recomputes the plan.
-     *
-     * @param versions the distinct versions in ascending order
-     * @param settled whether all backends in the cluster have announced their applications
-     * @return whether the set of versions that get requests has changed
-     */
-    boolean offer(List<OfferedVersion> versions, boolean settled, Instant now) {
-        RolloutState next = state;
-        if (state.isGuess() && !versions.isEmpty()) {
-            // Guess that the lowest version is the current one. Most changes are upgrades, so it was probably running
-            // first.
-            SortedSet<ApplicationVersion> all = new TreeSet<>();
-            versions.forEach(one -> all.add(one.version()));
-            reports.summary().serving().forEach(all::addAll);
-            boolean sure = settled && !asking && all.size() == 1;
-            next = state.with(
-                    new Choice(all.first(), state.choice().at(), sure ? now.toEpochMilli() : RolloutState.GUESSED));
-        }
-        if (versions.equals(offered) && next.equals(state)) {
-            return false;
-        }
-        offered = versions;
-        return use(next);
+    /** Records that the application no longer has any endpoints. */
+    void withdraw() {
+        apply(snapshot.replan(state(), List.of(), reports.summary(), asking));
     }
 
     void asking(boolean waits) {
         asking = waits;
-        use(state);
+        apply(replan(state()));
     }
 
-    private RolloutPlan plan(RolloutState of) {
-        if (offered.isEmpty()) {
-            return RolloutPlan.NONE;
+    private RolloutSnapshot replan(RolloutState next) {
+        return snapshot.replan(next, snapshot.offered(), reports.summary(), asking);
+    }
+
+    /** Puts a snapshot into effect, and returns whether the set of versions that get requests has changed. */
+    boolean apply(RolloutSnapshot next) {
+        if (next == snapshot) {
+            return false;
         }
-        RolloutPlan next = RolloutPlanner.plan(of, offered, reports.summary(), plan);
-        return asking && !plan.serving().containsAll(next.serving()) ? RolloutPlanner.undecided(of, offered) : next;
-    }
-
-    /**
-     * Adopts {@code next} as the state and recomputes the plan.
-     *
-     * @return whether the set of versions that get requests has changed
-     */
-    private boolean use(RolloutState next) {
-        RolloutPlan before = plan;
-        boolean sameStep = next.equals(state);
-        state = next;
-        plan = plan(state);
-        confirmed |= isOffered(state.current());
-        if (plan.current().equals(state.current()) && !state.isGuess()) {
+        boolean changed = !next.plan().serving().equals(plan().serving());
+        snapshot = next;
+        confirmed |= snapshot.isOffered(state().current());
+        if (plan().current().equals(state().current()) && !state().isGuess()) {
             unsure = Duration.ZERO;
         }
-        followCanary(sameStep && before.current().equals(plan.current()));
-        boolean changed = !plan.serving().equals(before.serving());
         news |= changed;
         return changed;
     }
 
-    private void followCanary(boolean sameStep) {
-        ApplicationVersion canary =
-                plan.canary().filter(entry -> !entry.held()).map(Entry::version).orElse(null);
-        RolloutSettings.Automatic rules = offered.stream()
-                .filter(one -> one.version().equals(canary))
-                .flatMap(one -> one.settings().automatic().stream())
-                .findFirst()
-                .orElse(null);
-        if (canary == null || rules == null) {
-            trial = null;
-            progress = Optional.empty();
-        } else if (trial == null
-                || !sameStep
-                || !trial.canary().equals(canary)
-                || !trial.rules().equals(rules)) {
-            trial = new CanaryTrial(plan.current(), canary, rules);
-            progress = Optional.of(trial.judge().why());
-        }
-    }
-
     private void change(RolloutState next) {
-        if (!next.equals(state)) {
+        if (!next.equals(state())) {
             news = true;
-            use(next);
+            apply(replan(next));
         }
-    }
-
-    private boolean isOffered(ApplicationVersion version) {
-        return offered.stream().anyMatch(one -> one.version().equals(version));
     }
 
     /** Advances the timers and evaluates the canary, if there is one. */
     void tick(Duration elapsed, Rollouts.Traffic traffic, Instant now) {
         Reach before = reports.here();
-        changeReports(() -> reports.tick(elapsed, application, plan, traffic));
+        changeReports(() -> reports.tick(elapsed, application, plan(), traffic));
         news |= before != reports.here() || reports.isInDoubt();
         if (isUnsure()) {
             unsure = unsure.plus(elapsed);
             // Make the version in use the official current version after a short delay, so that all load balancers soon
             // agree. Wait much longer if an operator has put it on hold, because it then gets requests only for lack of
             // an alternative.
-            boolean held = offered.size() == 1 && state.isMarked(plan.current(), Mark.Kind.HELD);
+            boolean held = snapshot.offered().size() == 1 && state().isMarked(plan().current(), Mark.Kind.HELD);
             if (unsure.compareTo(held ? FORGET : GRACE) >= 0) {
-                change(state.takenOverBy(plan.current(), now));
+                change(state().takenOverBy(plan().current(), now));
             }
         }
         forgetMissingCanary(elapsed);
-        CanaryTrial running = trial;
+        CanaryTrial running = snapshot.trial();
         if (running != null) {
-            VersionSample current = traffic.take(application, plan.current());
+            VersionSample current = traffic.take(application, plan().current());
             VersionSample canary = traffic.take(application, running.canary());
             boolean fit = traffic.isFit(application, running.canary());
-            running.add(current, canary, fit, elapsed);
             news |= !fit || current.requests() + canary.requests() > 0;
-            judge(running, now);
+            judge(running.withSamples(current, canary, fit, elapsed), now);
         }
     }
 
     private boolean isUnsure() {
-        return !offered.isEmpty() && (state.isGuess() || !plan.current().equals(state.current()));
+        return !snapshot.offered().isEmpty()
+                && (state().isGuess() || !plan().current().equals(state().current()));
     }
 
     private void forgetMissingCanary(Duration elapsed) {
-        ApplicationVersion canary = state.step().canary();
-        canaryMissing = state.step().passed() == 0 || runs(canary) ? Duration.ZERO : canaryMissing.plus(elapsed);
+        ApplicationVersion canary = state().step().canary();
+        canaryMissing = state().step().passed() == 0 || runs(canary) ? Duration.ZERO : canaryMissing.plus(elapsed);
         if (canaryMissing.compareTo(FORGET) >= 0) {
-            change(state.withoutStep(canary));
+            change(state().withoutStep(canary));
         }
     }
 
     private void judge(CanaryTrial running, Instant now) {
         CanaryJudge.Verdict verdict = running.judge();
-        progress = Optional.of(verdict.why());
+        snapshot = snapshot.withTrial(running, Optional.of(verdict.why()));
         if (verdict.result() == CanaryJudge.Result.UNDECIDED) {
             return;
         }
         ApplicationVersion canary = running.canary();
-        RolloutState from = state.takenOverBy(plan.current(), now);
-        int passed = state.stepOf(canary) + 1;
+        RolloutState from = state().takenOverBy(plan().current(), now);
+        int passed = state().stepOf(canary) + 1;
         if (verdict.result() == CanaryJudge.Result.BAD) {
             change(RolloutAction.rolledBack(from, canary, verdict.why(), RolloutAction.timestamp(from, now)));
         } else if (passed < running.rules().steps().size()) {
@@ -220,23 +154,25 @@ final class Rollout {
         } else {
             // Use the lowest possible timestamp, so that a concurrent operator decision on another load balancer takes
             // precedence.
-            change(RolloutAction.promoted(from, plan, canary, canary + " passed all steps", from.nextTimestamp(), now));
+            change(RolloutAction.promoted(
+                    from, plan(), canary, canary + " passed all steps", from.nextTimestamp(), now));
         }
     }
 
     /** Merges a message from another load balancer. */
     void received(String from, RolloutMessage message) {
         RolloutState other = message.state();
-        if (other.equals(state)) {
+        if (other.equals(state())) {
             changeReports(() -> reports.received(from, message));
         } else {
             reports.received(from, message);
-            RolloutState merged = state.merge(other);
-            use(merged.with(choose(other.choice(), merged)));
+            RolloutState merged = state().merge(other);
+            apply(replan(merged.with(choose(other.choice(), merged))));
         }
-        CanaryTrial running = trial;
-        if (running != null && other.equals(state)) {
-            message.evidence().ifPresent(evidence -> running.received(from, evidence));
+        CanaryTrial running = snapshot.trial();
+        if (running != null && other.equals(state()) && message.evidence().isPresent()) {
+            snapshot = snapshot.withTrial(
+                    running.withReport(from, message.evidence().get()), snapshot.progress());
         }
     }
 
@@ -257,7 +193,7 @@ final class Rollout {
         PeerReports.Summary before = reports.summary();
         change.run();
         if (!reports.summary().equals(before)) {
-            use(state);
+            apply(replan(state()));
         }
     }
 
@@ -267,7 +203,7 @@ final class Rollout {
      * @param other the peer's choice
      */
     private Choice choose(Choice other, RolloutState merged) {
-        Choice own = state.choice();
+        Choice own = state().choice();
         boolean better = Choice.BETTER.compare(other, own) > 0;
         Choice winner = better ? other : own;
         Choice loser = better ? own : other;
@@ -283,7 +219,7 @@ final class Rollout {
         if (better) {
             // Adopt the peer's choice, which takes precedence, unless its version is unusable and ours works. The peer
             // may not have noticed yet that its version has stopped. If we are wrong, its next report corrects us.
-            return canServe(other, merged) || !canServe(own, merged) || state.isGuess() ? other : own;
+            return canServe(other, merged) || !canServe(own, merged) || state().isGuess() ? other : own;
         }
         return !confirmed && canServe(other, merged) && other.since() != RolloutState.GUESSED ? other : own;
     }
@@ -298,7 +234,7 @@ final class Rollout {
 
     /** Returns whether a version is running: it has endpoints here, or another load balancer sends requests to it. */
     private boolean runs(ApplicationVersion version) {
-        return isOffered(version) || reports.summary().serves(version);
+        return snapshot.isOffered(version) || reports.summary().serves(version);
     }
 
     /**
@@ -309,49 +245,33 @@ final class Rollout {
      */
     RolloutPlan decide(RolloutAction action, Entry entry, String who, boolean dryRun, Instant now)
             throws RolloutAction.Refused {
-        RolloutState next = action.apply(state.takenOverBy(plan.current(), now), plan, entry, who, now);
+        RolloutState next = action.apply(state().takenOverBy(plan().current(), now), plan(), entry, who, now);
         if (dryRun) {
-            return plan(next);
+            return replan(next).plan();
         }
         change(next);
-        return plan;
+        return plan();
     }
 
     RolloutPlan plan() {
-        return plan;
+        return snapshot.plan();
     }
 
     RolloutState state() {
-        return state;
+        return snapshot.state();
     }
 
-    RolloutStatus status() {
-        Map<String, VersionState> remembered = new HashMap<>();
-        remembered.put(state.current().text(), VersionState.RECENT);
-        Stream.concat(state.marks().keySet().stream(), state.rollBacks().keySet().stream())
-                .forEach(version -> state.mark(version)
-                        // Skip a version that is on hold but still running. It would be reported as REPLACED below,
-                        // although it may be a canary that still gets requests.
-                        .filter(mark -> mark.kind() != Mark.Kind.HELD
-                                || plan.entry(version).isEmpty())
-                        .ifPresent(mark -> remembered.put(
-                                version.text(),
-                                mark.kind() == Mark.Kind.ROLLED_BACK
-                                        ? VersionState.ROLLED_BACK
-                                        : VersionState.REPLACED)));
-        if (!state.isMarked(plan.current(), Mark.Kind.ROLLED_BACK)) {
-            remembered.put(plan.current().text(), VersionState.CURRENT);
-        }
-        return new RolloutStatus(plan, progress, remembered);
+    RolloutSnapshot snapshot() {
+        return snapshot;
     }
 
     RolloutMessage message() {
         return new RolloutMessage(
                 application,
-                state,
-                plan.serving(),
+                state(),
+                plan().serving(),
                 reports.here(),
-                Optional.ofNullable(trial).map(CanaryTrial::own));
+                Optional.ofNullable(snapshot.trial()).map(CanaryTrial::own));
     }
 
     /** Returns whether there are changes to send to the peers, and clears that flag. */
@@ -363,11 +283,13 @@ final class Rollout {
 
     /** Returns whether the state must be saved because it could not be reconstructed after a restart. */
     boolean isWorthKeeping() {
-        return offered.size() != 1 || state.hasDecisions() || !plan.current().equals(state.current());
+        return snapshot.offered().size() != 1
+                || state().hasDecisions()
+                || !plan().current().equals(state().current());
     }
 
     /** Returns whether there is any state to send to the other load balancers. */
     boolean isWorthSharing() {
-        return !offered.isEmpty() || state.hasDecisions();
+        return !snapshot.offered().isEmpty() || state().hasDecisions();
     }
 }

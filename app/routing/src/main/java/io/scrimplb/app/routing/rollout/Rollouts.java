@@ -10,7 +10,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -81,7 +80,7 @@ public final class Rollouts {
     }
 
     /**
-     * @param listener called when {@link #plan} changes which versions get requests; must not call back into this
+     * @param listener called when {@link #apply} changes which versions get requests; must not call back into this
      *     object
      */
     public void onServingChanged(Runnable listener) {
@@ -99,44 +98,36 @@ public final class Rollouts {
         known.values().forEach(rollout -> rollout.asking(waits));
     }
 
+    /** Returns the current rollouts for the routing planner. Later changes to this object do not affect the result. */
+    public RolloutInput input(boolean settled, Instant now) {
+        Map<String, RolloutSnapshot> snapshots = new HashMap<>();
+        for (var entry : known.entrySet()) {
+            snapshots.put(entry.getKey(), entry.getValue().snapshot());
+        }
+        return new RolloutInput(Collections.unmodifiableMap(snapshots), asking, settled, now);
+    }
+
     /**
-     * Updates an application's offered versions and returns its rollout plan. Call this for each of the {@link
-     * #applications} and for every application that has changed, then call {@link #keepOnly}.
+     * Puts the routing planner's decisions into effect. They must be derived from the latest {@link #input}, with no
+     * other change in between.
      *
-     * @param versions the offered versions, possibly with duplicates
-     * @param settled whether all backends in the cluster have announced their applications
+     * @param decided the rollouts of all registered applications that have one. Any other rollout is forgotten, unless
+     *     it has a recorded decision, such as a rollback, that must apply if its application returns
      */
-    public RolloutPlan plan(String application, List<OfferedVersion> versions, boolean settled, Instant now) {
-        Rollout rollout = known.get(application);
-        if (rollout == null) {
-            if (versions.stream().allMatch(one -> one.version().equals(ApplicationVersion.NONE))) {
-                return RolloutPlan.NONE;
+    public void apply(Map<String, RolloutSnapshot> decided) {
+        for (var entry : decided.entrySet()) {
+            expected.remove(entry.getKey());
+            Rollout rollout =
+                    known.computeIfAbsent(entry.getKey(), name -> new Rollout(name, RolloutState.UNKNOWN, asking));
+            if (rollout.apply(entry.getValue())) {
+                onServingChanged.run();
             }
-            rollout = new Rollout(application, RolloutState.UNKNOWN, asking);
-            known.put(application, rollout);
         }
-        expected.remove(application);
-        if (rollout.offer(OfferedVersion.joined(versions), settled, now)) {
-            onServingChanged.run();
-        }
-        return rollout.plan();
-    }
-
-    /** Returns a live view of the names of applications that have or had versions. */
-    public Set<String> applications() {
-        return Collections.unmodifiableSet(known.keySet());
-    }
-
-    /**
-     * Forgets the rollouts of applications that are not in {@code applications}. A rollout with recorded decisions,
-     * such as a rollback, is kept in case its application returns.
-     */
-    public void keepOnly(Set<String> applications, Instant now) {
         for (String name : List.copyOf(known.keySet())) {
-            if (!applications.contains(name) && !expected.containsKey(name)) {
+            if (!decided.containsKey(name) && !expected.containsKey(name)) {
                 Rollout gone = known.remove(name);
                 if (gone != null && gone.state().hasDecisions()) {
-                    gone.offer(List.of(), true, now);
+                    gone.withdraw();
                     expect(name, gone);
                 }
             }
@@ -209,9 +200,9 @@ public final class Rollouts {
     private boolean changes(Consumer<Rollout> event) {
         boolean changed = false;
         for (Rollout rollout : known.values()) {
-            RolloutStatus before = rollout.status();
+            RolloutStatus before = rollout.snapshot().status();
             event.accept(rollout);
-            changed |= !rollout.status().equals(before);
+            changed |= !rollout.snapshot().status().equals(before);
         }
         return changed;
     }
@@ -228,9 +219,9 @@ public final class Rollouts {
             rollout = new Rollout(message.application(), message.state(), asking);
             expect(message.application(), rollout);
         }
-        RolloutStatus before = rollout.status();
+        RolloutStatus before = rollout.snapshot().status();
         rollout.received(from, message);
-        return !rollout.status().equals(before);
+        return !rollout.snapshot().status().equals(before);
     }
 
     /**
@@ -262,7 +253,7 @@ public final class Rollouts {
 
     public RolloutStatus status(String application) {
         Rollout rollout = known.get(application);
-        return rollout == null ? RolloutStatus.NONE : rollout.status();
+        return rollout == null ? RolloutStatus.NONE : rollout.snapshot().status();
     }
 
     /** Returns the updates that have not been sent to the peers yet, and marks them as sent. */

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.rollout.RolloutInput;
+import io.scrimplb.app.routing.rollout.RolloutMessage;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
@@ -25,7 +27,6 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -62,7 +63,7 @@ class IncrementalRegistryTest {
             change.accept(keeping);
 
             Plan actual = keeping.registry.plan();
-            Plan expected = derivedAgain(actual, keeping.registry.rollouts());
+            Plan expected = derivedAgain(actual);
             String at = "step " + step;
             assertThat(results(actual)).as(at).isEqualTo(results(expected));
             assertThat(Planner.plan(actual.sources(), actual.policy(), actual, actual.time())
@@ -70,6 +71,11 @@ class IncrementalRegistryTest {
                             .upstreams())
                     .as(at)
                     .isEqualTo(expected.spec().upstreams());
+            for (ApplicationStatus application : actual.status().applications()) {
+                assertThat(application.rollout())
+                        .as(at)
+                        .isEqualTo(keeping.registry.rollouts().status(application.name()));
+            }
             Set<String> about = Set.of(name());
             assertThat(RouteChanges.of(before, actual.spec(), about))
                     .as(at)
@@ -82,7 +88,7 @@ class IncrementalRegistryTest {
         TestCluster undisturbed = new TestCluster();
         for (int step = 0; step < STEPS; step++) {
             Plan plan = keeping.registry.plan();
-            List<Object> before = results(derivedAgain(plan, null));
+            List<Object> before = results(derivedAgain(plan));
             assertThat(results(plan)).as("step " + step).isEqualTo(results(undisturbed.registry.plan()));
 
             Planner.plan(Sources.NONE, plan.policy(), plan, plan.time());
@@ -94,13 +100,33 @@ class IncrementalRegistryTest {
             change.accept(undisturbed);
             keeping.registry.plan();
 
-            assertThat(results(derivedAgain(plan, null))).as("step " + step).isEqualTo(before);
+            assertThat(results(derivedAgain(plan))).as("step " + step).isEqualTo(before);
         }
     }
 
-    private static Plan derivedAgain(Plan plan, @Nullable Rollouts rollouts) {
-        return new Plan(
-                plan.sources(), plan.policy(), new ApplicationTable(plan.applications()), rollouts, null, plan.time());
+    @Test
+    void planningVersionsIsRepeatableAndLeavesTheRolloutsAlone() {
+        keeping.backend("old", TestCluster.http("blog", "a.test").withVersion("1.0.0"));
+        Plan first = keeping.registry.plan();
+        Rollouts rollouts = keeping.registry.rollouts();
+        RolloutInput input = rollouts.input(true, keeping.clock.instant());
+        keeping.backend("new", TestCluster.http("blog", "a.test").withVersion("2.0.0"));
+        Plan second = keeping.registry.plan();
+        keeping.announce("old");
+        assertThat(keeping.registry.plan().rollouts()).isNotEqualTo(second.rollouts());
+        List<RolloutMessage> before = rollouts.messages();
+
+        Planner planner = new Planner(first);
+        planner.advance(second.sources(), second.policy(), second.time());
+        Plan repeated = planner.finish(input);
+
+        assertThat(repeated.rollouts()).containsOnlyKeys("blog").isEqualTo(second.rollouts());
+        assertThat(results(repeated)).isEqualTo(results(second));
+        assertThat(rollouts.messages()).isEqualTo(before);
+    }
+
+    private static Plan derivedAgain(Plan plan) {
+        return new Plan(plan.sources(), plan.policy(), new ApplicationTable(plan.applications()), null, plan.time());
     }
 
     /** Omits the revision and the dates of problems, which depend on the previous plan by design. */

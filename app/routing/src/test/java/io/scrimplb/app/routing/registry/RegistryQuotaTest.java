@@ -193,7 +193,7 @@ class RegistryQuotaTest {
         cluster.backend("web", withPaths("p", 100, 32));
 
         assertThat(cluster.registry.spec().upstreams()).hasSizeBetween(10, 20);
-        assertThat(cluster.registry.heapBytes()).isBetween(1L << 20, 3L << 20);
+        assertThat(cluster.registry.plan().heapBytes()).isBetween(1L << 20, 3L << 20);
         assertThat(cluster.problems()).anyMatch(problem -> problem.contains("raise limits.memory"));
     }
 
@@ -273,7 +273,7 @@ class RegistryQuotaTest {
                 .limited("guest", TOKEN, applications("a", 4, 50))
                 .backend("web", applications("web", 1, 100));
 
-        assertThat(cluster.registry.certificateHosts().keySet())
+        assertThat(cluster.registry.plan().certificateHosts().keySet())
                 .hasSize(CertificateQuota.MAX_NAMES_PER_TOKEN + 100)
                 .contains("z.example.com");
         assertThat(cluster.problems())
@@ -288,7 +288,7 @@ class RegistryQuotaTest {
                 .limited("other", TOKEN, http("other", "b.example.com"))
                 .backend("web", http("web", "www.example.org"));
 
-        assertThat(cluster.registry.certificateHosts())
+        assertThat(cluster.registry.plan().certificateHosts())
                 .containsEntry("b.example.com", TOKEN)
                 .containsEntry("www.example.org", Claims.UNLIMITED)
                 .doesNotContainKey("*.foreign.org");
@@ -300,28 +300,28 @@ class RegistryQuotaTest {
         Set<String> ordered = new HashSet<>();
         for (int minute = 0; minute < 60; minute++) {
             cluster.limited("guest", TOKEN, applications("m" + minute + "-", 1, 10));
-            ordered.addAll(cluster.registry.certificateHosts().keySet());
+            ordered.addAll(cluster.registry.plan().certificateHosts().keySet());
             cluster.pass(Duration.ofMinutes(1));
         }
         assertThat(ordered).hasSize(CertificateQuota.MAX_NAMES_PER_TOKEN);
 
         cluster.limited("guest", TOKEN, http("late", "late.example.com"));
-        assertThat(cluster.registry.certificateHosts().keySet()).doesNotContain("late.example.com");
+        assertThat(cluster.registry.plan().certificateHosts().keySet()).doesNotContain("late.example.com");
         // Only time has to pass.
         assertThat(cluster.registry.timeUntilDeadline()).isPresent();
         cluster.pass(CertificateQuota.COUNTED);
-        assertThat(cluster.registry.certificateHosts().keySet()).contains("late.example.com");
+        assertThat(cluster.registry.plan().certificateHosts().keySet()).contains("late.example.com");
     }
 
     @Test
     void namesKeepTheirCertificatesAndCountAfterTheyAreGivenUp() {
         TestCluster cluster = encrypted();
         cluster.limited("guest", TOKEN, applications("a", 1, CertificateQuota.MAX_NAMES_PER_TOKEN));
-        Set<String> first = cluster.registry.certificateHosts().keySet();
+        Set<String> first = cluster.registry.plan().certificateHosts().keySet();
         assertThat(first).hasSize(CertificateQuota.MAX_NAMES_PER_TOKEN);
 
         cluster.pass(CertificateQuota.COUNTED.multipliedBy(2));
         cluster.limited("guest", TOKEN, http("new", "new.example.com"));
-        assertThat(cluster.registry.certificateHosts().keySet()).doesNotContain("new.example.com");
+        assertThat(cluster.registry.plan().certificateHosts().keySet()).doesNotContain("new.example.com");
     }
 }

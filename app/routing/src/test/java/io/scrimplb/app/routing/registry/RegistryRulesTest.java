@@ -58,7 +58,9 @@ class RegistryRulesTest {
         assertThat(answers()).containsExactly(302);
         assertThat(cluster.problems()).isEmpty();
         assertThat(cluster.registry.status().served()).isOne();
-        assertThat(cluster.registry.served()).as("for the parents in a tree").hasSize(1);
+        assertThat(cluster.registry.plan().served())
+                .as("for the parents in a tree")
+                .hasSize(1);
     }
 
     @Test

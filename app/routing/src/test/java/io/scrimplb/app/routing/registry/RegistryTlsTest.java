@@ -137,7 +137,7 @@ class RegistryTlsTest {
         assertThat(cluster.routes()).containsExactly("443 a.test / blog", "8443 b.test / shop");
         assertThat(cluster.registry.spec().tls().certificates()).hasSize(1);
         assertThat(cluster.problems()).isEmpty();
-        assertThat(cluster.registry.certificateHosts().keySet()).containsExactlyInAnyOrder("a.test", "b.test");
+        assertThat(cluster.registry.plan().certificateHosts().keySet()).containsExactlyInAnyOrder("a.test", "b.test");
     }
 
     /** A proxy that terminates TLS before this load balancer must not be redirected to https forever. */
@@ -157,14 +157,14 @@ class RegistryTlsTest {
         assertThat(listeners()).containsExactly("80 http to 443", "443 https", "8443 https");
         assertThat(cluster.routes())
                 .containsExactlyInAnyOrder("443 a.test / blog", "80 a.test / blog", "8443 b.test / shop");
-        assertThat(cluster.registry.certificateHosts().keySet()).containsExactlyInAnyOrder("a.test", "b.test");
+        assertThat(cluster.registry.plan().certificateHosts().keySet()).containsExactlyInAnyOrder("a.test", "b.test");
     }
 
     @Test
     void plainPortsStayInClearText() {
         encrypted().backend("web", httpAt(8081, "metrics", "a.test"));
         assertThat(listeners()).containsExactly("80 http to 443", "443 https", "8081 http");
-        assertThat(cluster.registry.certificateHosts().keySet()).isEmpty();
+        assertThat(cluster.registry.plan().certificateHosts().keySet()).isEmpty();
     }
 
     @Test
@@ -249,7 +249,7 @@ class RegistryTlsTest {
         assertThat(cluster.routes()).containsExactly("443 a.test / blog");
         assertThat(passthroughs()).containsExactly("443 *.db.test db", "443 db.test db");
         assertThat(upstream("db").connection().protocol()).isEqualTo(EndpointProtocol.RAW);
-        assertThat(cluster.registry.certificateHosts().keySet()).containsExactlyInAnyOrder("a.test");
+        assertThat(cluster.registry.plan().certificateHosts().keySet()).containsExactlyInAnyOrder("a.test");
     }
 
     @Test

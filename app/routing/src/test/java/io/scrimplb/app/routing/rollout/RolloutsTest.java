@@ -10,8 +10,8 @@ import io.scrimplb.proxy.telemetry.LatencyDistribution;
 import io.scrimplb.testing.Part;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -177,7 +177,7 @@ class RolloutsTest {
     void aDecisionOutlastsItsVersionAndItsApplication(RolloutAction action, String role) throws Exception {
         a.sees("1.0.1").sees("1.0.1", "1.0.2").decide(action, "1.0.2");
         a.sees("1.0.1").pass(Duration.ofHours(1));
-        a.sees().rollouts.keepOnly(Set.of(), a.now);
+        a.sees().rollouts.apply(Map.of());
         a.pass(Duration.ofHours(1));
 
         b.hear("", a.rollouts.toSave());

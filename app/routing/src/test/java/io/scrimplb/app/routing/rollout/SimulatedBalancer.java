@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
@@ -63,8 +62,9 @@ final class SimulatedBalancer {
                     parts.length == 1 ? List.of() : List.of(new VersionRange(parts[1])),
                     own.getOrDefault(parts[0], settings)));
         }
-        rollouts.plan(APP, offered, settled, now);
-        rollouts.keepOnly(Set.of(APP), now);
+        RolloutInput input = rollouts.input(settled, now);
+        RolloutSnapshot decided = input.of(APP).withVersions(offered, input);
+        rollouts.apply(decided == RolloutSnapshot.NONE ? Map.of() : Map.of(APP, decided));
         return this;
     }
 

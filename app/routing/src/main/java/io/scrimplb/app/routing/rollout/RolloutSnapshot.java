@@ -1,0 +1,125 @@
+package io.scrimplb.app.routing.rollout;
+
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.RolloutSettings;
+import io.scrimplb.app.routing.rollout.RolloutPlan.Entry;
+import io.scrimplb.app.routing.rollout.RolloutState.Choice;
+import io.scrimplb.app.routing.rollout.RolloutState.Mark;
+import io.scrimplb.membership.ApplicationUsage.VersionState;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rollout of one application at one moment: which versions get requests, and the facts that led to that decision.
+ * Immutable, so deriving the next snapshot has no effect until it is passed to {@link Rollouts#apply}.
+ *
+ * @param offered the distinct running versions in ascending order
+ * @param trial the measurements for the current step of an automatic rollout, or null if there is none
+ * @param progress see {@link RolloutStatus#progress}
+ */
+public record RolloutSnapshot(
+        RolloutState state,
+        List<OfferedVersion> offered,
+        PeerReports.Summary peers,
+        RolloutPlan plan,
+        @Nullable CanaryTrial trial,
+        Optional<String> progress) {
+    /** Stands for an application that has never had a version, and therefore has no rollout. Compared by identity. */
+    public static final RolloutSnapshot NONE = initial(RolloutState.UNKNOWN);
+
+    static RolloutSnapshot initial(RolloutState state) {
+        var noPeers = new PeerReports.Summary(List.of(), false, false);
+        return new RolloutSnapshot(state, List.of(), noPeers, RolloutPlan.NONE, null, Optional.empty());
+    }
+
+    /**
+     * Decides which of the running versions get requests. Returns this snapshot if nothing has changed.
+     *
+     * @param running the running versions, possibly with duplicates
+     */
+    public RolloutSnapshot withVersions(List<OfferedVersion> running, RolloutInput input) {
+        if (this == NONE && running.stream().allMatch(offer -> offer.version().equals(ApplicationVersion.NONE))) {
+            return this;
+        }
+        List<OfferedVersion> versions = OfferedVersion.joined(running);
+        RolloutState next = state;
+        if (state.isGuess() && !versions.isEmpty()) {
+            // Guess that the lowest version is the current one. Most changes are upgrades, so it was probably running
+            // first.
+            SortedSet<ApplicationVersion> all = new TreeSet<>();
+            versions.forEach(offer -> all.add(offer.version()));
+            peers.serving().forEach(all::addAll);
+            boolean sure = input.settled() && !input.asking() && all.size() == 1;
+            long since = sure ? input.now().toEpochMilli() : RolloutState.GUESSED;
+            next = state.with(new Choice(all.first(), state.choice().at(), since));
+        }
+        return versions.equals(offered) && next.equals(state) ? this : replan(next, versions, peers, input.asking());
+    }
+
+    /** Computes the snapshot for new facts. The canary's measurements are kept only if its step continues unchanged. */
+    RolloutSnapshot replan(
+            RolloutState nextState, List<OfferedVersion> versions, PeerReports.Summary reports, boolean asking) {
+        RolloutPlan next =
+                versions.isEmpty() ? RolloutPlan.NONE : RolloutPlanner.plan(nextState, versions, reports, plan);
+        if (asking && !plan.serving().containsAll(next.serving())) {
+            next = RolloutPlanner.undecided(nextState, versions);
+        }
+        ApplicationVersion canary =
+                next.canary().filter(entry -> !entry.held()).map(Entry::version).orElse(null);
+        RolloutSettings.Automatic rules = versions.stream()
+                .filter(offer -> offer.version().equals(canary))
+                .flatMap(offer -> offer.settings().automatic().stream())
+                .findFirst()
+                .orElse(null);
+        var planned = new RolloutSnapshot(nextState, versions, reports, next, null, Optional.empty());
+        if (canary == null || rules == null) {
+            return planned;
+        }
+        boolean sameStep = nextState.equals(state) && next.current().equals(plan.current());
+        if (sameStep
+                && trial != null
+                && trial.canary().equals(canary)
+                && trial.rules().equals(rules)) {
+            return planned.withTrial(trial, progress);
+        }
+        CanaryTrial started = CanaryTrial.start(next.current(), canary, rules);
+        return planned.withTrial(started, Optional.of(started.judge().why()));
+    }
+
+    RolloutSnapshot withTrial(CanaryTrial nextTrial, Optional<String> nextProgress) {
+        return new RolloutSnapshot(state, offered, peers, plan, nextTrial, nextProgress);
+    }
+
+    boolean isOffered(ApplicationVersion version) {
+        return offered.stream().anyMatch(one -> one.version().equals(version));
+    }
+
+    public RolloutStatus status() {
+        if (this == NONE) {
+            return RolloutStatus.NONE;
+        }
+        Map<String, VersionState> remembered = new HashMap<>();
+        remembered.put(state.current().text(), VersionState.RECENT);
+        Stream.concat(state.marks().keySet().stream(), state.rollBacks().keySet().stream())
+                .forEach(version -> state.mark(version)
+                        // Skip a version that is on hold but still running. It would be reported as REPLACED below,
+                        // although it may be a canary that still gets requests.
+                        .filter(mark -> mark.kind() != Mark.Kind.HELD
+                                || plan.entry(version).isEmpty())
+                        .ifPresent(mark -> remembered.put(
+                                version.text(),
+                                mark.kind() == Mark.Kind.ROLLED_BACK
+                                        ? VersionState.ROLLED_BACK
+                                        : VersionState.REPLACED)));
+        if (!state.isMarked(plan.current(), Mark.Kind.ROLLED_BACK)) {
+            remembered.put(plan.current().text(), VersionState.CURRENT);
+        }
+        return new RolloutStatus(plan, progress, remembered);
+    }
+}
