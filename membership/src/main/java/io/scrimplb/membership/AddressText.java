@@ -10,8 +10,25 @@ public final class AddressText {
 
     /** Formats the IP address, or the host name if it is unresolved. Never performs a DNS lookup. */
     public static String of(InetSocketAddress address) {
+        return IpLiteral.withPort(host(address), address.getPort());
+    }
+
+    /** Formats the address like {@link #of}, but without the port and without brackets. */
+    public static String host(InetSocketAddress address) {
         InetAddress ip = address.getAddress();
-        String host = ip == null ? address.getHostString() : ip.getHostAddress();
-        return IpLiteral.withPort(host, address.getPort());
+        return ip == null ? address.getHostString() : ip.getHostAddress();
+    }
+
+    /**
+     * Decodes an address field that another process wrote with {@link #of}. A host name is left unresolved.
+     *
+     * @throws IllegalArgumentException if the text does not end with a port
+     */
+    public static InetSocketAddress parse(String text) {
+        int colon = text.lastIndexOf(':');
+        String host = IpLiteral.withoutBrackets(text.substring(0, Math.max(0, colon)));
+        int port = Integer.parseInt(text.substring(colon + 1));
+        InetAddress ip = IpLiteral.parse(host).orElse(null);
+        return ip == null ? InetSocketAddress.createUnresolved(host, port) : new InetSocketAddress(ip, port);
     }
 }

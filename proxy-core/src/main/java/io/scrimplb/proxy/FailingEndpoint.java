@@ -2,6 +2,7 @@ package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.health.EjectionReason;
+import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -10,10 +11,10 @@ import java.util.Optional;
  * recovers.
  *
  * @param application the name of the endpoint's upstream
- * @param address the address as shown in metrics, such as {@code 10.0.0.5:3000}
  * @param since when the first failure was detected
  */
-public record FailingEndpoint(String application, String address, EjectionReason reason, Instant since) {
+public record FailingEndpoint(
+        String application, InetSocketAddress socketAddress, EjectionReason reason, Instant since) {
     /** Describes the endpoint's failure, or returns empty if no failure is known. */
     static Optional<FailingEndpoint> of(Endpoint endpoint) {
         return endpoint.state()
@@ -21,9 +22,11 @@ public record FailingEndpoint(String application, String address, EjectionReason
                 .ejection()
                 .ejection()
                 .map(ejection -> new FailingEndpoint(
-                        endpoint.key().upstream(),
-                        endpoint.state().counters().backend(),
-                        ejection.reason(),
-                        ejection.since()));
+                        endpoint.key().upstream(), endpoint.address(), ejection.reason(), ejection.since()));
+    }
+
+    /** Returns the address as shown in metrics, such as {@code 10.0.0.5:3000}. */
+    public String address() {
+        return Endpoint.label(socketAddress);
     }
 }

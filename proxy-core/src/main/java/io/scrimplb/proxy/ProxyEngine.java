@@ -237,6 +237,7 @@ public final class ProxyEngine implements ProxyServer {
     private ListenerHandle newHandle(ListenerSpec spec) {
         return new ListenerHandle(
                 spec.name(),
+                spec.address().getPort(),
                 listenerCounters.computeIfAbsent(
                         spec.name(), n -> new ListenerCounters(n, loops.loops().size())),
                 spec.forParents().orElse(null));

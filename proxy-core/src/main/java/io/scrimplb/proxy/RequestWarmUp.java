@@ -123,7 +123,7 @@ final class RequestWarmUp {
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         InetSocketAddress application = ListeningSockets.bind(loops, anyPort, loop -> new FixedAnswer(RESPONSE))
                 .address();
-        ListenerHandle handle = new ListenerHandle(HOST, new ListenerCounters(HOST, 1));
+        ListenerHandle handle = new ListenerHandle(HOST, 0, new ListenerCounters(HOST, 1));
         ListenerSpec listener = new HttpListenerSpec(HOST, anyPort);
         Snapshot snapshot = CompiledSpec.empty(1, tls)
                 .next(ProxySpec.of(

@@ -61,7 +61,7 @@ final class CompiledSpecTest {
         Map<ListenerHandle, ListenerSpec> specs = new HashMap<>();
         for (ListenerSpec listener : compiled.listeners()) {
             ListenerHandle handle = handles.computeIfAbsent(
-                    listener.name(), name -> new ListenerHandle(name, new ListenerCounters(name, 1)));
+                    listener.name(), name -> new ListenerHandle(name, 0, new ListenerCounters(name, 1)));
             specs.put(handle, listener);
         }
         return compiled.snapshot(specs, ProxyTrust.NONE, Map.of());
@@ -364,7 +364,7 @@ final class CompiledSpecTest {
     void theListenerSpecOfAHandleDecidesWhatItFinds() {
         ManyApplications applications = new ManyApplications(1);
         CompiledSpec compiled = CompiledSpec.empty(1, NO_TLS).next(applications.spec());
-        ListenerHandle unknown = new ListenerHandle("other", new ListenerCounters("other", 1));
+        ListenerHandle unknown = new ListenerHandle("other", 0, new ListenerCounters("other", 1));
         ListenerSpec spec =
                 new HttpListenerSpec("other", compiled.listeners().get(0).address());
 

@@ -149,7 +149,7 @@ final class RoutingScaleTest {
 
     static RouteTable table(CompiledSpec compiled) {
         ListenerSpec listener = compiled.listeners().get(0);
-        ListenerHandle handle = new ListenerHandle(listener.name(), new ListenerCounters(listener.name(), LOOPS));
+        ListenerHandle handle = new ListenerHandle(listener.name(), 0, new ListenerCounters(listener.name(), LOOPS));
         RouteTable table = compiled.snapshot(Map.of(handle, listener), ProxyTrust.NONE, Map.of())
                 .routes(handle);
         assertThat(table).isNotNull();

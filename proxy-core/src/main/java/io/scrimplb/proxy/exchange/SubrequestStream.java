@@ -87,8 +87,8 @@ final class SubrequestStream implements ClientStream {
         // Treat the subrequest as coming from an ordinary listener, even if the original request came from a parent
         // load balancer. Otherwise the subrequest would be restricted to the version that the parent chose, and would
         // rely on the parent for retries.
-        this.listener =
-                new ListenerHandle(from.listener().name(), from.listener().counters());
+        this.listener = new ListenerHandle(
+                from.listener().name(), from.listener().port(), from.listener().counters());
         ClientPeer sender = from.peer();
         this.peer = new ClientPeer(
                 sender.addresses(),

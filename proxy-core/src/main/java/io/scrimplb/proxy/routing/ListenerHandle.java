@@ -16,6 +16,7 @@ public final class ListenerHandle {
     private static final long REMEMBERED_NANOS = 10_000_000_000L;
 
     private final String name;
+    private final int port;
     private final ListenerCounters counters;
     private final @Nullable String version;
     private volatile boolean retired;
@@ -23,19 +24,25 @@ public final class ListenerHandle {
     private long retiredNanos;
 
     /** Creates a handle for a listener that serves ordinary clients, as opposed to parent load balancers. */
-    public ListenerHandle(String name, ListenerCounters counters) {
-        this(name, counters, null);
+    public ListenerHandle(String name, int port, ListenerCounters counters) {
+        this(name, port, counters, null);
     }
 
     /** @param version as in {@link #version} */
-    public ListenerHandle(String name, ListenerCounters counters, @Nullable String version) {
+    public ListenerHandle(String name, int port, ListenerCounters counters, @Nullable String version) {
         this.version = version;
         this.name = name;
+        this.port = port;
         this.counters = counters;
     }
 
     public String name() {
         return name;
+    }
+
+    /** Returns the configured port, which is 0 if the operating system chooses one. */
+    public int port() {
+        return port;
     }
 
     public ListenerCounters counters() {

@@ -509,6 +509,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 startMillis,
                 to == null ? null : to.name(),
                 listener.name(),
+                listener.port(),
                 host,
                 null,
                 null,

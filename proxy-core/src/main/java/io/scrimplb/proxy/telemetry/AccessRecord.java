@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param startMillis when the first byte arrived, in milliseconds since the epoch
  * @param application name of the application; null if no route matched
  * @param listener name of the listener
+ * @param port configured port of the listener; 0 if the operating system chose it
  * @param host host that the client asked for, without the port; null if it named none
  * @param method null if the head was incomplete
  * @param path path and query as the client sent them; null if the head was incomplete
@@ -33,6 +34,7 @@ public record AccessRecord(
         long startMillis,
         @Nullable String application,
         String listener,
+        int port,
         @Nullable String host,
         @Nullable String method,
         @Nullable String path,

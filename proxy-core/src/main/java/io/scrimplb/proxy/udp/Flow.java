@@ -181,6 +181,7 @@ final class Flow {
                     startMillis,
                     upstream.name(),
                     port.listener.name(),
+                    port.listener.port(),
                     null,
                     null,
                     null,

@@ -45,7 +45,7 @@ final class H2ClientConnectionTest {
         ProxyContext context = new ProxyContext(() -> snapshot, AccessLog.OFF, 1, Duration.ZERO);
         connection = H2ClientConnection.priorKnowledge(
                 new H2Resources(new Exchange.Pool(loop, context), MANY_LOOPS),
-                new ListenerHandle("web", new ListenerCounters("web", 1)));
+                new ListenerHandle("web", 0, new ListenerCounters("web", 1)));
         channel = new EmbeddedChannel(connection);
     }
 

@@ -38,7 +38,7 @@ final class ClientHelloHandlerTest {
                 TimeoutSpec.defaults(),
                 ProxyTrust.NONE);
         ProxyContext context = new ProxyContext(() -> snapshot, AccessLog.OFF, 1, Duration.ZERO);
-        ListenerHandle listener = new ListenerHandle("secure", new ListenerCounters("secure", 1));
+        ListenerHandle listener = new ListenerHandle("secure", 0, new ListenerCounters("secure", 1));
         try (EventLoops loops = EventLoops.single(SocketApi.NIO)) {
             LoopResources resources = LoopResources.create(loops, DetachedLoop.make(), context);
             EmbeddedChannel channel = new EmbeddedChannel(new ClientHelloHandler(resources, listener));

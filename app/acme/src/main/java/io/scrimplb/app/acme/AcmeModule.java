@@ -10,7 +10,7 @@ import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.Features;
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.balancer.OwnNameServers;

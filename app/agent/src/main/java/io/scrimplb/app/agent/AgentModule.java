@@ -13,7 +13,7 @@ import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.ConfigSection.Place;
 import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.routing.backend.BackendCore;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.FeatureModule;

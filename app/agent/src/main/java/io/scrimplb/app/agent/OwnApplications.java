@@ -7,7 +7,7 @@ import io.scrimplb.app.core.cluster.RefusalReports;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.BalancerExtension;
 import io.scrimplb.app.routing.balancer.ClusterMembership;

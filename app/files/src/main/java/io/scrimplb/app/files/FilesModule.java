@@ -1,8 +1,8 @@
 package io.scrimplb.app.files;
 
-import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.files.server.FileServers;
 import io.scrimplb.app.files.server.FilesProblem;
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import java.nio.file.Path;

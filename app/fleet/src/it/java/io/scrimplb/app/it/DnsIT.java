@@ -223,7 +223,7 @@ class DnsIT {
     private static String idOf(LoadBalancer wanted, LoadBalancer asked) {
         return asked.status().registry().members().stream()
                 .filter(member ->
-                        member.address().endsWith(":" + wanted.clusterAddress().getPort()))
+                        member.address().getPort() == wanted.clusterAddress().getPort())
                 .findFirst()
                 .orElseThrow()
                 .id();

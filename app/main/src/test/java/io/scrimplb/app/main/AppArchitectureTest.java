@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 final class AppArchitectureTest {
     private static final PackageTable PACKAGES = new PackageTable(
             "io.scrimplb.app",
+            "model.problem",
             "model.schema",
             "model.application",
             "core.metrics",

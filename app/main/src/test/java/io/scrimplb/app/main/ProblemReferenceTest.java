@@ -7,7 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.GeneratedPage;
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.RegistryProblem;
 import java.io.IOException;
@@ -44,6 +45,7 @@ final class ProblemReferenceTest {
     ProblemReferenceTest() {
         codes.addAll(List.of(RegistryProblem.values()));
         codes.addAll(List.of(CoreProblem.values()));
+        codes.addAll(List.of(SettingProblem.values()));
         ScrimpModules.ALL.forEach(module -> codes.addAll(module.problemCodes()));
     }
 

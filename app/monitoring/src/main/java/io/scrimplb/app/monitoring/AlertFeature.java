@@ -9,7 +9,7 @@ import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.monitoring.alert.Alerts;
 import io.scrimplb.app.monitoring.config.AlertConfig;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,7 @@ public final class AlertFeature implements Feature {
 
     /** See {@link Alerts} for a description of the parameters. */
     public AlertFeature(
-            Supplier<Optional<AdminStatus>> status,
+            Supplier<Optional<Status>> status,
             Supplier<AlertConfig> config,
             Supplier<SharedConfig> shared,
             Peers peers,

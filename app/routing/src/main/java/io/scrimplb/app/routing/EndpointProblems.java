@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing;
 
 import io.scrimplb.app.core.process.PortWatch;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.ProxyEngine;
@@ -11,7 +11,6 @@ import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.transport.Prober;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -125,23 +124,32 @@ public final class EndpointProblems {
     }
 
     /**
-     * Adapts a text from {@link #reasons} to UDP, which has no connections. An unreachable endpoint is described as
-     * "takes no datagrams", and other texts are returned unchanged.
+     * Why an endpoint is ejected or unhealthy.
+     *
+     * @param unreachable whether the endpoint was ejected because it cannot be reached
      */
-    public static String ofUdp(String reason) {
-        return reason.equals(EjectionReason.UNREACHABLE.description()) ? "takes no datagrams" : reason;
+    public record Reason(String text, boolean unreachable) {
+        /** Returns the text, adapted if necessary to UDP, which has no connections. */
+        public String describe(boolean udp) {
+            return udp && unreachable ? "takes no datagrams" : text;
+        }
     }
 
     /** Returns the reasons why endpoints are ejected or unhealthy, keyed by {@code "application address"}. */
-    public static Map<String, String> reasons(ProxyEngine proxy) {
-        Map<String, String> reasons = new HashMap<>();
+    public static Map<String, Reason> reasons(ProxyEngine proxy) {
+        Map<String, Reason> reasons = new HashMap<>();
         for (FailingEndpoint one : proxy.failing()) {
-            reasons.put(one.application() + ' ' + one.address(), one.reason().description());
+            reasons.put(
+                    one.application() + ' ' + one.address(),
+                    new Reason(one.reason().description(), one.reason() == EjectionReason.UNREACHABLE));
         }
         for (UnhealthyEndpoint one : proxy.unhealthy()) {
-            reasons.put(one.application() + ' ' + one.address(), "fails its health check: " + one.reason());
+            reasons.put(
+                    one.application() + ' ' + one.address(),
+                    new Reason("fails its health check: " + one.reason(), false));
         }
-        proxy.failedToStart().forEach(one -> reasons.put(one.application() + ' ' + one.address(), one.reason()));
+        proxy.failedToStart()
+                .forEach(one -> reasons.put(one.application() + ' ' + one.address(), new Reason(one.reason(), false)));
         return reasons;
     }
 
@@ -149,13 +157,7 @@ public final class EndpointProblems {
         String application = endpoint.application();
         String address = endpoint.address();
         return switch (endpoint.reason()) {
-            case UNREACHABLE -> {
-                int colon = address.lastIndexOf(':');
-                yield IpLiteral.parse(address.substring(0, Math.max(0, colon)))
-                        .map(host -> new InetSocketAddress(host, Integer.parseInt(address.substring(colon + 1))))
-                        .map(socket -> unreachable(application, address, socket, false, false))
-                        .orElse(RoutingProblem.PORT_CLOSED.about(application, address));
-            }
+            case UNREACHABLE -> unreachable(application, address, endpoint.socketAddress(), false, false);
             case HANDSHAKE -> RoutingProblem.ENDPOINT_HANDSHAKE_FAILED.about(application, address);
             case SILENT -> RoutingProblem.ENDPOINT_NOT_RESPONDING.about(application, address);
             case CLOSING -> RoutingProblem.ENDPOINT_CLOSES_CONNECTIONS.about(application, address);

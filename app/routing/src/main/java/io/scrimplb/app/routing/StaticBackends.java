@@ -2,8 +2,8 @@ package io.scrimplb.app.routing;
 
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.process.Difference;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.StaticBackend;

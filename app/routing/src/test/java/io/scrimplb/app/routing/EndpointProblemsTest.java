@@ -2,8 +2,9 @@ package io.scrimplb.app.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.UnhealthyEndpoint;
 import io.scrimplb.proxy.health.EjectionReason;
@@ -16,7 +17,8 @@ final class EndpointProblemsTest {
     private static final Instant SINCE = Instant.parse("2026-12-01T10:00:00Z");
 
     private static Problem cause(String address, UnhealthyEndpoint... unhealthy) {
-        FailingEndpoint ejected = new FailingEndpoint("blog", address, EjectionReason.UNREACHABLE, SINCE);
+        FailingEndpoint ejected =
+                new FailingEndpoint("blog", AddressText.parse(address), EjectionReason.UNREACHABLE, SINCE);
         return EndpointProblems.causes(Map.of(), List.of(ejected), List.of(unhealthy))
                 .get("blog " + address);
     }

@@ -1,6 +1,6 @@
 package io.scrimplb.app.access.abuse;
 
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet4Address;

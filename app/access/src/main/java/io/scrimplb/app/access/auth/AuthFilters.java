@@ -1,11 +1,11 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.core.config.Bcrypt;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.LocalReply;

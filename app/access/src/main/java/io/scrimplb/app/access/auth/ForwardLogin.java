@@ -1,9 +1,9 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.access.catalogue.AccessProblem;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.Subrequest;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.LocalReply;

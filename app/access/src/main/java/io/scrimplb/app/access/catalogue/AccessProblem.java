@@ -1,9 +1,9 @@
 package io.scrimplb.app.access.catalogue;
 
-import static io.scrimplb.app.core.process.ProblemCode.error;
-import static io.scrimplb.app.core.process.ProblemCode.warning;
+import static io.scrimplb.app.model.problem.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.ProblemCode;
 
 /** The problems reported to the operator when users cannot log in to an application or the console. */
 public enum AccessProblem implements ProblemCode {

@@ -1,9 +1,9 @@
 package io.scrimplb.app.acme.order;
 
-import static io.scrimplb.app.core.process.ProblemCode.error;
-import static io.scrimplb.app.core.process.ProblemCode.warning;
+import static io.scrimplb.app.model.problem.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.ProblemCode;
 
 /** The problems of automatic certificates. */
 public enum AcmeProblem implements ProblemCode {

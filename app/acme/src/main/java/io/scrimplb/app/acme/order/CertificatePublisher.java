@@ -5,7 +5,7 @@ import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Claims;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -10,9 +10,9 @@ import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.SleepConfig;
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
@@ -296,10 +296,10 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     private static Change checked(Change change) {
-        List<ConfigProblem> errors = change.after().errors();
+        List<Problem> errors = change.after().errors();
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(
-                    errors.stream().map(ConfigProblem::toString).collect(Collectors.joining("\n")));
+                    errors.stream().map(Problem::toString).collect(Collectors.joining("\n")));
         }
         for (ApplicationDefinition former : change.before().applications()) {
             if (change.after().endpoints(former.name()).isEmpty()) {

@@ -2,8 +2,8 @@ package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

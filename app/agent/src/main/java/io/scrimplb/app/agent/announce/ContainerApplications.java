@@ -4,7 +4,7 @@ import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.membership.TunnelMode;
 import java.util.List;
 import java.util.Optional;

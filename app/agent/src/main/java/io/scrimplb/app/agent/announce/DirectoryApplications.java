@@ -4,11 +4,10 @@ import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationDirectoryWatcher;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.model.schema.ConfigProblem;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,10 +38,10 @@ final class DirectoryApplications implements ApplicationSource {
     /** An application that has disappeared from the directory. */
     private static final class Vanished {
         final List<ApplicationDefinition> endpoints;
-        final List<ConfigProblem> errorsBefore;
+        final List<Problem> errorsBefore;
         boolean waited;
 
-        Vanished(List<ApplicationDefinition> endpoints, List<ConfigProblem> errorsBefore) {
+        Vanished(List<ApplicationDefinition> endpoints, List<Problem> errorsBefore) {
             this.endpoints = endpoints;
             this.errorsBefore = errorsBefore;
         }
@@ -150,9 +149,9 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     /** Joins the errors of each file into a single line, keyed by file. */
-    private static Map<String, String> byFile(List<ConfigProblem> errors) {
+    private static Map<String, String> byFile(List<Problem> errors) {
         Map<String, String> lines = new TreeMap<>();
-        for (ConfigProblem error : errors) {
+        for (Problem error : errors) {
             String file = error.origin() instanceof ValueOrigin.InFile in ? in.file() : "";
             boolean named = lines.containsKey(file) && error.origin().equals(new ValueOrigin.InFile(file, 0, 0));
             lines.merge(file, named ? error.message() : error.toString(), (first, next) -> first + "; " + next);

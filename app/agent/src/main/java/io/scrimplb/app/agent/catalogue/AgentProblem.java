@@ -1,11 +1,11 @@
 package io.scrimplb.app.agent.catalogue;
 
-import static io.scrimplb.app.core.process.ProblemCode.error;
-import static io.scrimplb.app.core.process.ProblemCode.warning;
+import static io.scrimplb.app.model.problem.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.ProblemCode;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.Subject;
 
 /** The problems of the applications that are defined on this machine, and of their containers. */
 public enum AgentProblem implements ProblemCode {

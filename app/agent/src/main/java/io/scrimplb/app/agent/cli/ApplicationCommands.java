@@ -21,7 +21,7 @@ import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.seed.io.IoErrorText;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;

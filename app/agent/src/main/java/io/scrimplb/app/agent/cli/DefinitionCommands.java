@@ -13,7 +13,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.cli.TextTable;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Definition;

@@ -14,7 +14,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;

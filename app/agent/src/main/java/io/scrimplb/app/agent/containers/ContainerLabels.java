@@ -9,10 +9,10 @@ import io.scrimplb.app.core.config.ApplicationLabels;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.UnreadableDefinitions;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.model.schema.ConfigProblem;
-import io.scrimplb.app.model.schema.QuotedText;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -105,7 +105,7 @@ record ContainerLabels(
         List<Problem> problems = new ArrayList<>();
         foreign.refusals().forEach(why -> problems.add(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(shownName, why)));
         if (enable != null && !enable.equalsIgnoreCase("true")) {
-            problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(new ConfigProblem(
+            problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(SettingProblem.VALUE_INVALID.at(
                     new ValueOrigin.Container(container.name()),
                     PREFIX + "enable",
                     "must be true or false, not " + QuotedText.quote(enable))));
@@ -216,8 +216,8 @@ record ContainerLabels(
     }
 
     private static ConfigException missing(Container container, String key, String message) {
-        return new ConfigException(
-                List.of(new ConfigProblem(new ValueOrigin.Container(container.name()), PREFIX + key, message)));
+        return new ConfigException(List.of(
+                SettingProblem.VALUE_INVALID.at(new ValueOrigin.Container(container.name()), PREFIX + key, message)));
     }
 
     /** Returns whether any label sets one of the given keys or a value nested under it. */

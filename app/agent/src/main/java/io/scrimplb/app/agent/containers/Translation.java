@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.containers;
 
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import java.util.List;
 import java.util.Map;
 

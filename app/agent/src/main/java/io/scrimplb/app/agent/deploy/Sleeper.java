@@ -2,8 +2,8 @@ package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.HoldMode;
 import io.scrimplb.seed.io.Backoff;

@@ -2,9 +2,9 @@ package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.HoldMode;
 import java.util.ArrayList;
 import java.util.Collections;

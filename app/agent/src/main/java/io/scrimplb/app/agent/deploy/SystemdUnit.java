@@ -5,6 +5,7 @@ import io.scrimplb.app.core.process.program.Program;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 
@@ -14,7 +15,7 @@ public final class SystemdUnit implements Service {
     private static final Duration LIMIT = Duration.ofSeconds(100);
 
     /** The exit codes of {@code is-active} for a unit that is not active, or not known. */
-    private static final Pattern INACTIVE = Pattern.compile("' exited with status [34]\\b");
+    private static final Set<Integer> INACTIVE = Set.of(3, 4);
 
     private static final Pattern DENIED = Pattern.compile("(?i)access denied|authentication required");
 
@@ -45,8 +46,8 @@ public final class SystemdUnit implements Service {
             try {
                 run("is-active");
                 return true;
-            } catch (IOException e) {
-                if (INACTIVE.matcher(String.valueOf(e.getMessage())).find()) {
+            } catch (Program.ExitException e) {
+                if (INACTIVE.contains(e.status())) {
                     return false;
                 }
                 throw e;

@@ -6,8 +6,9 @@ import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.model.schema.ConfigProblem;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,15 +22,15 @@ import org.junit.jupiter.api.io.TempDir;
 final class DirectoryApplicationsTest {
     private static final ApplicationDefinition ADMIN =
             ApplicationFlag.parse("admin=3000,a.test/admin").toConfig();
-    private static final ConfigProblem BROKEN =
-            new ConfigProblem(new ValueOrigin.InFile("new.scrimp.yaml", 1, 1), "", "is broken");
+    private static final Problem BROKEN =
+            SettingProblem.VALUE_INVALID.at(new ValueOrigin.InFile("new.scrimp.yaml", 1, 1), "", "is broken");
 
     private final ManualWorker worker = new ManualWorker();
     private final DirectoryApplications source = new DirectoryApplications(
             new ApplicationDirectory(Path.of("unused"), List.of(), List.of()), Optional.empty(), worker);
     private final List<List<ApplicationDefinition>> handed = new ArrayList<>();
 
-    private void read(List<ConfigProblem> errors, ApplicationDefinition... applications) {
+    private void read(List<Problem> errors, ApplicationDefinition... applications) {
         source.read(
                 new ApplicationDirectory.Reading(List.of(applications), errors, List.of()),
                 contents -> handed.add(contents.applications()));
@@ -57,7 +58,7 @@ final class DirectoryApplicationsTest {
     @Test
     void aMissingPageKeepsNoRemovedApplication(@TempDir Path directory) throws IOException {
         Files.writeString(directory.resolve("a.scrimp.yaml"), "{name: a, port: 1, error-pages: {502: down.html}}");
-        List<ConfigProblem> missing =
+        List<Problem> missing =
                 new ApplicationDirectory(directory, List.of(), List.of()).read().problems();
         assertThat(missing).hasSize(1);
 

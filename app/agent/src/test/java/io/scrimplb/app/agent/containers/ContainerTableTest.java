@@ -8,7 +8,7 @@ import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;

@@ -25,6 +25,7 @@ public record MachineEntry(
         String joinedBy,
         String state,
         Optional<String> address,
+        Optional<String> ipAddress,
         ClaimsJson.Texts limits,
         boolean tenant,
         String host,

@@ -4,7 +4,7 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;
@@ -71,7 +71,7 @@ public final class ProcessResources {
                 .flatMap(node -> new SchemaReader(problems, (key, siblings) -> key.type()).read(BODY, node, ""));
         if (wanted.isEmpty() || !problems.isEmpty()) {
             return Reply.text(
-                    422, problems.list().stream().map(ConfigProblem::toString).collect(Collectors.joining("\n")));
+                    422, problems.list().stream().map(Problem::toString).collect(Collectors.joining("\n")));
         }
         Level chosen = wanted.get().need(LEVEL);
         Duration time = wanted.get().need(TIME);

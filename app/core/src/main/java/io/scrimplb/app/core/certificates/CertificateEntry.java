@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.certificates;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.util.Optional;
 

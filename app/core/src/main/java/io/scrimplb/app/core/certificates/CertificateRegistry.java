@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.security.cert.X509Certificate;

@@ -3,7 +3,7 @@ package io.scrimplb.app.core.cli;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;

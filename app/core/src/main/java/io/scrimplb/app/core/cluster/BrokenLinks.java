@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.cluster;
 
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.Member;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.cluster;
 
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.ClusterProblem;
 
 /**

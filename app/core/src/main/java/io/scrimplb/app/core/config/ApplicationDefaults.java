@@ -1,17 +1,17 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
-import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.JsonText;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.SchemaReader;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.wire.WireLimits;
@@ -231,8 +231,8 @@ public final class ApplicationDefaults {
         return problems.list().stream().findFirst().map(ApplicationDefaults::text);
     }
 
-    private static String text(ConfigProblem problem) {
-        return problem.path() + " " + problem.message();
+    private static String text(Problem problem) {
+        return problem.subject().name() + " " + problem.message();
     }
 
     /**

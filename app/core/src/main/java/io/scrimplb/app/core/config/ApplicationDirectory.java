@@ -1,14 +1,15 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
-import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.SchemaReader;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.wire.WireLimits;
@@ -94,7 +95,7 @@ public final class ApplicationDirectory {
      */
     public record Reading(
             List<ApplicationDefinition> applications,
-            List<ConfigProblem> problems,
+            List<Problem> problems,
             List<String> warnings,
             Map<String, List<String>> outdated,
             List<ApplicationDefinition> closed,
@@ -108,13 +109,13 @@ public final class ApplicationDirectory {
             outdated = Map.copyOf(outdated);
         }
 
-        public Reading(List<ApplicationDefinition> applications, List<ConfigProblem> problems, List<String> warnings) {
+        public Reading(List<ApplicationDefinition> applications, List<Problem> problems, List<String> warnings) {
             this(applications, problems, warnings, Map.of(), List.of(), Map.of());
         }
 
         /** Returns the problems that may have caused an application to be skipped. */
-        public List<ConfigProblem> errors() {
-            return problems.stream().filter(one -> !one.tolerated()).toList();
+        public List<Problem> errors() {
+            return problems.stream().filter(Problem::isError).toList();
         }
     }
 
@@ -131,7 +132,7 @@ public final class ApplicationDirectory {
             String text,
             List<Path> named,
             List<Located> applications,
-            List<ConfigProblem> problems,
+            List<Problem> problems,
             List<String> warnings,
             List<ApplicationDefinition> closed) {
         static FileReading empty(Path file) {
@@ -179,7 +180,7 @@ public final class ApplicationDirectory {
      * @param complete false if the directory exists but could not be listed, so files may be missing
      * @param identity a value that changes when the directory is replaced; empty if the directory does not exist
      */
-    record Listing(Map<String, Path> files, List<ConfigProblem> problems, boolean complete, String identity) {}
+    record Listing(Map<String, Path> files, List<Problem> problems, boolean complete, String identity) {}
 
     /**
      * Matches the name of an application file, such as {@code blog.yaml} or {@code blog.scrimp.json}. Group 1 captures
@@ -362,8 +363,8 @@ public final class ApplicationDirectory {
      * Combines the results of all files. If two files define different applications with the same name, the first file
      * wins.
      */
-    static Reading combine(Collection<FileReading> readings, List<ConfigProblem> listingProblems) {
-        List<ConfigProblem> problems = new ArrayList<>(listingProblems);
+    static Reading combine(Collection<FileReading> readings, List<Problem> listingProblems) {
+        List<Problem> problems = new ArrayList<>(listingProblems);
         List<String> warnings = new ArrayList<>();
         List<ApplicationDefinition> applications = new ArrayList<>();
         Map<String, List<Located>> byName = new HashMap<>();
@@ -387,7 +388,7 @@ public final class ApplicationDirectory {
                 located.joinTo(byName)
                         .ifPresentOrElse(
                                 why -> {
-                                    problems.add(new ConfigProblem(
+                                    problems.add(SettingProblem.VALUE_INVALID.at(
                                             located.origin(), located.path(), why + "; this entry is skipped"));
                                     closed.add(located.application().closed());
                                 },

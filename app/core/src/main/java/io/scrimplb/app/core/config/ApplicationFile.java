@@ -8,13 +8,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.ApplicationDirectory.FileReading;
 import io.scrimplb.app.core.config.ApplicationDirectory.Located;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
-import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.DocumentEditor;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -76,7 +76,7 @@ public final class ApplicationFile {
     }
 
     /** Returns the errors that make the file or one of its applications unusable. */
-    public List<ConfigProblem> errors() {
+    public List<Problem> errors() {
         return ApplicationDirectory.combine(List.of(reading), List.of()).errors();
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNames;
 import io.scrimplb.app.model.schema.ConfigNode;
@@ -9,10 +11,8 @@ import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;

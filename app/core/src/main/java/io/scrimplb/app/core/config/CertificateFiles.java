@@ -3,11 +3,11 @@ package io.scrimplb.app.core.config;
 import io.scrimplb.app.core.certificates.CertificateFile;
 import io.scrimplb.app.core.certificates.CertificateFileContent;
 import io.scrimplb.app.core.certificates.CertificateFileException;
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.QuotedText;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ public final class CertificateFiles {
      * @param problems the errors, each with the location in the configuration that refers to the file
      * @param warnings warnings about valid certificates
      */
-    public record Check(List<ConfigProblem> problems, List<String> warnings) {
+    public record Check(List<Problem> problems, List<String> warnings) {
         public Check {
             problems = List.copyOf(problems);
             warnings = List.copyOf(warnings);

@@ -1,13 +1,13 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.config.ConfigSection.Place;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.JsonText;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.QuotedText;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Role;

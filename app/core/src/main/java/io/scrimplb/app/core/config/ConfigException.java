@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -8,15 +8,15 @@ import java.util.stream.Collectors;
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1;
 
-    private final transient List<ConfigProblem> problems;
+    private final transient List<Problem> problems;
 
-    public ConfigException(List<ConfigProblem> problems) {
-        super(problems.stream().map(ConfigProblem::toString).collect(Collectors.joining("\n")));
+    public ConfigException(List<Problem> problems) {
+        super(problems.stream().map(Problem::toString).collect(Collectors.joining("\n")));
         this.problems = List.copyOf(problems);
     }
 
     /** Returns the problems. The list is never empty. */
-    public List<ConfigProblem> problems() {
+    public List<Problem> problems() {
         return problems;
     }
 }

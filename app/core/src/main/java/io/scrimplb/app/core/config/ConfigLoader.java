@@ -1,18 +1,19 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
-import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.Role;
 import java.nio.file.Files;
@@ -136,7 +137,9 @@ public final class ConfigLoader {
      * @param failure the exception from {@link #load}; rethrown if it concerns one of the needed keys or the whole file
      */
     public LoadedConfig loadToLocate(LoadRequest request, ConfigException failure) throws ConfigException {
-        if (failure.problems().stream().anyMatch(problem -> problem.path().isEmpty() || locates(problem.path()))) {
+        if (failure.problems().stream()
+                .map(problem -> problem.subject().name())
+                .anyMatch(path -> path.isEmpty() || locates(path))) {
             throw failure;
         }
         ProblemList ignored = new ProblemList();
@@ -201,7 +204,7 @@ public final class ConfigLoader {
      * Reports ignored configuration files in the loaded file's directory, such as a {@code scrimp.yaml} beside {@code
      * scrimp.json}. Whoever wrote such a file probably expects it to apply.
      */
-    private Stream<ConfigProblem> unread(LoadRequest request, Optional<Path> file) {
+    private Stream<Problem> unread(LoadRequest request, Optional<Path> file) {
         if (file.isEmpty()
                 || request.file().isPresent()
                 || !environment.getOrDefault(FILE_VARIABLE, "").isEmpty()) {
@@ -212,7 +215,7 @@ public final class ConfigLoader {
                 .filter(other -> !other.equals(read)
                         && Objects.equals(other.getParent(), read.getParent())
                         && Files.exists(other))
-                .map(other -> new ConfigProblem(
+                .map(other -> SettingProblem.VALUE_INVALID.at(
                         new ValueOrigin.InFile(other.toString(), 0, 0),
                         "",
                         "is ignored, because " + read

@@ -1,9 +1,8 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Role;
 import java.io.File;
 import java.nio.file.Path;
@@ -30,7 +29,7 @@ public final class ConfigurationWatch {
     // Guarded by the lock.
     private List<String> errors = List.of();
     private List<String> needRestart = List.of();
-    private List<ConfigProblem> skipped;
+    private List<Problem> skipped;
     private boolean refused;
     private long seen;
     private long read;
@@ -97,7 +96,7 @@ public final class ConfigurationWatch {
             var unused = started.source().load();
             return List.of();
         } catch (ConfigException e) {
-            return e.problems().stream().map(ConfigProblem::toString).toList();
+            return e.problems().stream().map(Problem::toString).toList();
         }
     }
 

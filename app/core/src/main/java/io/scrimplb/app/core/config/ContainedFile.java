@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,7 +29,7 @@ public final class ContainedFile {
 
     private ContainedFile() {}
 
-    /** Thrown if a file is rejected. The message is suitable for a {@link ConfigProblem}. */
+    /** Thrown if a file is rejected. The message is suitable for a {@link Problem}. */
     static final class RefusedException extends IOException {
         private static final long serialVersionUID = 1;
 

@@ -3,8 +3,9 @@ package io.scrimplb.app.core.config;
 import io.scrimplb.app.core.config.ApplicationDirectory.FileReading;
 import io.scrimplb.app.core.config.ApplicationDirectory.Listing;
 import io.scrimplb.app.core.config.ApplicationDirectory.Reading;
-import io.scrimplb.app.model.schema.ConfigProblem;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -132,7 +133,7 @@ final class DirectoryScan {
         }
     }
 
-    private Reading combined(List<ConfigProblem> listingProblems) {
+    private Reading combined(List<Problem> listingProblems) {
         List<FileReading> inForce = new ArrayList<>();
         known.values().forEach(entry -> inForce.add(entry.inForce()));
         return ApplicationDirectory.combine(inForce, listingProblems);
@@ -151,7 +152,7 @@ final class DirectoryScan {
                 .anyMatch(entry -> !entry.inForce().applications().isEmpty());
     }
 
-    private ConfigProblem missing(Listing listing) {
+    private Problem missing(Listing listing) {
         return problem(
                 listing.identity().isEmpty()
                         ? "is missing; its applications are kept until it reappears or Scrimp LB restarts"
@@ -159,14 +160,15 @@ final class DirectoryScan {
                                 + " kept until it contains a file or Scrimp LB restarts");
     }
 
-    private List<ConfigProblem> withHint(List<ConfigProblem> problems) {
-        List<ConfigProblem> all = new ArrayList<>(problems);
+    private List<Problem> withHint(List<Problem> problems) {
+        List<Problem> all = new ArrayList<>(problems);
         all.add(problem("its applications are kept until it can be read again"));
         return all;
     }
 
-    private ConfigProblem problem(String message) {
-        return new ConfigProblem(new ValueOrigin.InFile(directory.path().toString(), 0, 0), "", message);
+    private Problem problem(String message) {
+        return SettingProblem.VALUE_INVALID.at(
+                new ValueOrigin.InFile(directory.path().toString(), 0, 0), "", message);
     }
 
     /** Returns the last valid text of each file that defines applications, keyed by path. */
@@ -242,12 +244,12 @@ final class DirectoryScan {
         return new KnownFile(stamps, latest, kept, Optional.empty());
     }
 
-    private static List<ConfigProblem> problems(FileReading bad, FileReading inForce) {
+    private static List<Problem> problems(FileReading bad, FileReading inForce) {
         if (inForce.applications().isEmpty()) {
             return bad.problems();
         }
-        List<ConfigProblem> problems = new ArrayList<>(bad.problems());
-        problems.add(new ConfigProblem(
+        List<Problem> problems = new ArrayList<>(bad.problems());
+        problems.add(SettingProblem.VALUE_INVALID.at(
                 new ValueOrigin.InFile(bad.file().toString(), 0, 0),
                 "",
                 "its last valid content stays in use until the errors are fixed"));

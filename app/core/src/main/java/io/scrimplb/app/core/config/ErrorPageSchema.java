@@ -1,11 +1,11 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.membership.wire.SettingsSize;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
-import io.scrimplb.app.model.schema.QuotedText;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.MapType;
@@ -103,7 +103,7 @@ public final class FilterSchema {
 
     /** Accepts {@code all}, {@code errors}, {@code off}, or the percentage of successful requests to log. */
     private static final ScalarType<FilterSpec> LOGGED =
-            new ScalarType<>("all | errors | off | percentage", text -> switch (text) {
+            new ScalarType<>("all | errors | off | percentage", List.of("all", "errors", "off"), text -> switch (text) {
                 case "all" -> LogFilter.ALL;
                 case "errors" -> new LogFilter(true, 0);
                 case "off" -> new LogFilter(false, 0);

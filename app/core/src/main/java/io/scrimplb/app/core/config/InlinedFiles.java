@@ -3,14 +3,15 @@ package io.scrimplb.app.core.config;
 import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.app.core.certificates.Pem;
 import io.scrimplb.app.core.certificates.PemException;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
-import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.wire.WireLimits;
@@ -105,7 +106,7 @@ final class InlinedFiles {
      * Returns a problem for each error page that was skipped so far because its file is unusable. These problems are
      * not fatal, because clients simply get the default page. An unusable CA file, in contrast, is an error.
      */
-    List<ConfigProblem> missingPages() {
+    List<Problem> missingPages() {
         return missingPages.list();
     }
 
@@ -169,7 +170,7 @@ final class InlinedFiles {
             return Optional.of(Scalar.of(written.origin(), content));
         } catch (BadValueException bad) {
             if (kind == Kind.PAGE) {
-                missingPages.add(new ConfigProblem(written.origin(), path, bad.reason() + WITHOUT_PAGE, true));
+                missingPages.add(SettingProblem.VALUE_IGNORED.at(written.origin(), path, bad.reason() + WITHOUT_PAGE));
                 return Optional.empty();
             }
             problems.add(written.origin(), path, bad.reason());

@@ -13,7 +13,6 @@ import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /**
  * Describes the configuration as a JSON Schema (draft 7, which editors know best), for completion and to mark unknown keys. It accepts
@@ -111,8 +110,8 @@ public final class JsonSchema {
                     .add(type.equals(ScalarTypes.BOOLEAN) ? "boolean" : "number")
                     .add("string");
         }
-        if (type.label().matches("[a-z0-9_-]+( \\| [a-z0-9_-]+)+")) {
-            Pattern.compile(" \\| ").splitAsStream(type.label()).forEach(scalar.putArray("examples")::add);
+        if (type instanceof ValueType.ScalarType<?> words && !words.choices().isEmpty()) {
+            words.choices().forEach(scalar.putArray("examples")::add);
         }
         return scalar;
     }

@@ -1,10 +1,10 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.Values;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ public record LoadedConfig(
         Optional<Path> file,
         List<EffectiveValue> values,
         List<String> warnings,
-        List<ConfigProblem> skipped,
+        List<Problem> skipped,
         boolean onlyOrchestrator,
         Source source) {
     public LoadedConfig {

@@ -1,14 +1,14 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.NetworkTypes;
-import io.scrimplb.app.model.schema.QuotedText;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Invitation;

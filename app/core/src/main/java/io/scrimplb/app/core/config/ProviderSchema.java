@@ -66,14 +66,13 @@ public final class ProviderSchema {
     private static final Map<String, ObjectType> BY_PROVIDER = byProvider();
 
     /** The provider's type in lower case. */
-    public static final ScalarType<String> PROVIDER_TYPE =
-            new ScalarType<>(String.join(" | ", BY_PROVIDER.keySet()), text -> {
-                String type = text.toLowerCase(Locale.ROOT);
-                if (!BY_PROVIDER.containsKey(type)) {
-                    throw ScalarTypes.unknown("provider", text, BY_PROVIDER.keySet());
-                }
-                return type;
-            });
+    public static final ScalarType<String> PROVIDER_TYPE = new ScalarType<>(BY_PROVIDER.keySet(), text -> {
+        String type = text.toLowerCase(Locale.ROOT);
+        if (!BY_PROVIDER.containsKey(type)) {
+            throw ScalarTypes.unknown("provider", text, BY_PROVIDER.keySet());
+        }
+        return type;
+    });
 
     /**
      * A type that accepts the keys of all seed providers. Environment variables are read with this type, because the

@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.membership.AddressRange;
 import java.util.List;

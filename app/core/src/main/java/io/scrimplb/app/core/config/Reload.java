@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             log.info(
                     "configuration reloaded{}",
                     keys.isEmpty() ? "" : "; these changes need a restart: " + String.join(", ", keys));
-            List<ConfigProblem> broken = fresh.applicationDirectory()
+            List<Problem> broken = fresh.applicationDirectory()
                     .map(directory -> directory.read().problems())
                     .orElse(List.of());
             return new Reload(
@@ -74,8 +74,8 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         }
     }
 
-    private static List<String> lines(List<ConfigProblem> problems) {
-        return problems.stream().map(ConfigProblem::toString).toList();
+    private static List<String> lines(List<Problem> problems) {
+        return problems.stream().map(Problem::toString).toList();
     }
 
     private static List<String> needRestart(LoadedConfig started, LoadedConfig fresh, Role role) {

@@ -6,17 +6,17 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
-import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.DocumentEditor;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
@@ -156,6 +156,6 @@ public final class SavedFlags {
     }
 
     private static ConfigException problem(ValueOrigin origin, String path, String message) {
-        return new ConfigException(List.of(new ConfigProblem(origin, path, message)));
+        return new ConfigException(List.of(SettingProblem.VALUE_INVALID.at(origin, path, message)));
     }
 }

@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import java.util.List;
 

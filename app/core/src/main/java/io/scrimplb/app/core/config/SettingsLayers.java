@@ -1,11 +1,11 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.JsonText;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

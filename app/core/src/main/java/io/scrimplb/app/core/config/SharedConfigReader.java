@@ -2,19 +2,19 @@ package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
 import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
-import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.Suggestion;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
@@ -43,7 +43,7 @@ public final class SharedConfigReader {
     private static final String ALL_APPLICATIONS = DocumentSchema.APPLICATIONS;
     private static final String ACME = "acme";
 
-    private final SortedMap<String, List<ConfigProblem>> problems;
+    private final SortedMap<String, List<Problem>> problems;
     private final Map<String, AdminState> members;
     private final List<ApplicationDefinition> staticBackends;
     private Map<String, ApplicationOverride> applications;
@@ -55,12 +55,12 @@ public final class SharedConfigReader {
      *
      * @param byDocument the problems in each document; the affected parts are omitted from the configuration
      */
-    public record Result(SharedConfig config, SortedMap<String, List<ConfigProblem>> byDocument) {
+    public record Result(SharedConfig config, SortedMap<String, List<Problem>> byDocument) {
 
         /** The result when there are no documents. */
         public static final Result EMPTY = new Result(SharedConfig.EMPTY, Collections.emptySortedMap());
 
-        public List<ConfigProblem> problems() {
+        public List<Problem> problems() {
             return byDocument.values().stream().flatMap(List::stream).toList();
         }
     }

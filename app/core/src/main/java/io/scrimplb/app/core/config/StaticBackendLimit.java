@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.schema.ConfigProblem;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.proxy.transport.MemoryBudget;
 import java.util.List;
 import java.util.Optional;
@@ -46,8 +46,8 @@ public final class StaticBackendLimit {
         Optional<String> refusal =
                 refusal(loaded.config().loadBalancer().staticBackends().size());
         if (refusal.isPresent()) {
-            throw new ConfigException(List.of(
-                    new ConfigProblem(ValueOrigin.DEFAULT, "load-balancer-config.static-backends", refusal.get())));
+            throw new ConfigException(List.of(SettingProblem.VALUE_INVALID.at(
+                    ValueOrigin.DEFAULT, "load-balancer-config.static-backends", refusal.get())));
         }
     }
 }

@@ -1,8 +1,11 @@
 package io.scrimplb.app.core.process;
 
-import static io.scrimplb.app.core.process.ProblemCode.error;
-import static io.scrimplb.app.core.process.ProblemCode.unknown;
-import static io.scrimplb.app.core.process.ProblemCode.warning;
+import static io.scrimplb.app.model.problem.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.unknown;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
+
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
 
 /** The problems of the configuration, the state directory, certificates, credentials and cluster membership. */
 public enum CoreProblem implements ProblemCode {

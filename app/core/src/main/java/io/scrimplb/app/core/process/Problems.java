@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.process;
 
+import io.scrimplb.app.model.problem.Problem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;

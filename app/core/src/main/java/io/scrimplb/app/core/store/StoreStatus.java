@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.store;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import java.util.List;
 import java.util.Optional;
 

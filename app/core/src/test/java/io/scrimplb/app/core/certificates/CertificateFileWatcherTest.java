@@ -4,7 +4,7 @@ import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.testing.CapturedLog;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.scrimplb.app.core.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.time.Clock;
 import java.util.List;

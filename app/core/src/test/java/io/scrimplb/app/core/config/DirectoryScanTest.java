@@ -3,7 +3,7 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Application;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
@@ -175,7 +175,7 @@ class DirectoryScanTest {
 
         assertThat(ports(reading)).containsExactly(1);
         assertThat(reading.problems())
-                .extracting(ConfigProblem::message)
+                .extracting(Problem::message)
                 .containsExactly("is not a directory", "its applications are kept until it can be read again");
     }
 

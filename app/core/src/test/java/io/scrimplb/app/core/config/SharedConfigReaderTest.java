@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
 import io.scrimplb.app.model.application.EndpointOverride;
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
-import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -124,7 +124,7 @@ final class SharedConfigReaderTest {
     void aFaultIsOneClearLine(String key, String text, String line) {
         assertThat(read(key, text).problems())
                 .singleElement()
-                .extracting(ConfigProblem::toString)
+                .extracting(Problem::toString)
                 .asString()
                 .startsWith(line);
     }

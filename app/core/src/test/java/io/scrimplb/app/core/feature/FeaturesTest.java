@@ -3,9 +3,9 @@ package io.scrimplb.app.core.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.model.problem.Problem;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -2,6 +2,8 @@ package io.scrimplb.app.core.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;

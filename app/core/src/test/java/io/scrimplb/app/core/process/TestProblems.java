@@ -1,5 +1,8 @@
 package io.scrimplb.app.core.process;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.Subject;
 import java.time.Instant;
 
 /** Creates problems with arbitrary texts, for tests of code that only passes problems on. */

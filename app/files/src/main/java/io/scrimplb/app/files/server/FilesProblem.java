@@ -1,9 +1,9 @@
 package io.scrimplb.app.files.server;
 
-import static io.scrimplb.app.core.process.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.error;
 
-import io.scrimplb.app.core.process.ProblemCode;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.Subject;
 
 /** The problems of static sites and PHP applications. */
 public enum FilesProblem implements ProblemCode {

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.files.FilesModule;
+import io.scrimplb.app.model.problem.Problem;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.file.Files;

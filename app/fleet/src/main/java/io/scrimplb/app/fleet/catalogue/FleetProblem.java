@@ -1,8 +1,8 @@
 package io.scrimplb.app.fleet.catalogue;
 
-import static io.scrimplb.app.core.process.ProblemCode.warning;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.ProblemCode;
 
 /** The problems of DNS, the virtual IP, trees, the database and the orchestrator. */
 public enum FleetProblem implements ProblemCode {

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.database;
 
 import io.scrimplb.app.fleet.config.StoreConfig;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.fleet.dns;
 
 import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Member;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;

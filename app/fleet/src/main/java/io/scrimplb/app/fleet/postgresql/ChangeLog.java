@@ -7,7 +7,7 @@ import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Edit;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.fleet.database.Migrations;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

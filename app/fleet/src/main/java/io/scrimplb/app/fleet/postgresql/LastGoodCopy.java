@@ -2,9 +2,9 @@ package io.scrimplb.app.fleet.postgresql;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.process.Difference;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.BufferedReader;
 import java.io.IOException;

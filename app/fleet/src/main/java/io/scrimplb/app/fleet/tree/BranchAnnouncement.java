@@ -1,8 +1,8 @@
 package io.scrimplb.app.fleet.tree;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.ClosedPath;
 import io.scrimplb.app.routing.registry.ExportedUpstream;
 import io.scrimplb.membership.Application;

@@ -2,10 +2,10 @@ package io.scrimplb.app.fleet.tree;
 
 import io.scrimplb.app.core.cluster.ClusterProblems;
 import io.scrimplb.app.core.cluster.RefusalReports;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;

@@ -143,7 +143,7 @@ final class KernelAddresses {
         findRoutes();
         Program ip = batch();
         for (Address address : addresses) {
-            ip.say(replace(address, seconds));
+            ip.say(replace(address, seconds, false));
         }
         ip.finish(LONGEST);
     }
@@ -181,7 +181,7 @@ final class KernelAddresses {
             renewals = ip;
         }
         for (Address address : addresses) {
-            ip.say(replace(address, LIFETIME_SECONDS));
+            ip.say(replace(address, LIFETIME_SECONDS, false));
         }
     }
 
@@ -195,8 +195,7 @@ final class KernelAddresses {
         Program ip = renewals;
         for (Address address : addresses) {
             if (ip != null && isIpv6(address)) {
-                ip.say(delete(address) + "\n"
-                        + replace(address, LIFETIME_SECONDS).replace(" nodad", ""));
+                ip.say(delete(address) + "\n" + replace(address, LIFETIME_SECONDS, true));
             }
         }
     }
@@ -242,12 +241,12 @@ final class KernelAddresses {
         return Program.start(List.of("ip", "-batch", "-"));
     }
 
-    private String replace(Address address, long seconds) {
+    private String replace(Address address, long seconds, boolean advertised) {
         // For IPv6, "nodad" makes the address usable immediately, and "preferred_lft 0" keeps it from being the source
         // of outgoing connections. If the host already has a route to the network, "noprefixroute" prevents that route
         // from expiring together with the virtual IP.
         return "address replace " + address + " dev " + device + " valid_lft " + seconds
-                + (isIpv6(address) ? " preferred_lft 0 nodad" : " preferred_lft " + seconds)
+                + (isIpv6(address) ? " preferred_lft 0" + (advertised ? "" : " nodad") : " preferred_lft " + seconds)
                 + (routed.contains(address) ? " noprefixroute" : "");
     }
 

@@ -11,7 +11,7 @@ import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.process.state.Backup;
 import io.scrimplb.app.core.process.state.Restoration;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;

@@ -28,11 +28,11 @@ final class ScrimpProgram {
     private static final String DEBUG_VARIABLE = "SCRIMP_DEBUG";
 
     /** The headings of {@code --help}, each with its commands. */
-    private static final List<String> GROUPS = List.of(
-            "Run: lb backend demo",
-            "Applications: add list show edit remove deploy",
-            "Inspect: status console logs top explain doctor",
-            "Machines: invite members revoke backup restore");
+    private static final List<Map.Entry<String, List<String>>> GROUPS = List.of(
+            Map.entry("Run", List.of("lb", "backend", "demo")),
+            Map.entry("Applications", List.of("add", "list", "show", "edit", "remove", "deploy")),
+            Map.entry("Inspect", List.of("status", "console", "logs", "top", "explain", "doctor")),
+            Map.entry("Machines", List.of("invite", "members", "revoke", "backup", "restore")));
 
     /** The commands that belong to no feature module. */
     private static final List<String> COMMON = List.of(
@@ -139,10 +139,9 @@ final class ScrimpProgram {
     private static String commandList(CommandLine.Help help) {
         Map<String, CommandLine> others = new TreeMap<>(help.commandSpec().subcommands());
         StringBuilder list = new StringBuilder();
-        for (String group : GROUPS) {
-            String[] parts = group.split(": ", 2);
-            list.append(parts[0]).append(":\n");
-            for (String name : parts[1].split(" ", -1)) {
+        for (Map.Entry<String, List<String>> group : GROUPS) {
+            list.append(group.getKey()).append(":\n");
+            for (String name : group.getValue()) {
                 CommandLine command = others.remove(name);
                 if (command != null) {
                     list.append("  %-10s%s\n"

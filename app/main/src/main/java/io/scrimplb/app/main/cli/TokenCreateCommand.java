@@ -14,7 +14,7 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cluster.ClusterBootstrap;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.TokenFlags;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.TunnelMode;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.EffectiveValue;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;

@@ -10,7 +10,7 @@ import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.TestAdminServer;
 import io.scrimplb.app.routing.api.ExplainResource;
 import io.scrimplb.app.routing.api.StatusJson;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.spec.AllowSpec;
@@ -66,8 +66,19 @@ class ExplainCommandTest {
                 TimeoutSpec.defaults(),
                 List.of()));
         port = ":" + proxy.boundListeners().get("web").getPort();
-        AdminStatus status = new AdminStatus(
-                "1", "lb", Duration.ZERO, false, 1, List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
+        Status status = new Status(
+                "1",
+                "lb",
+                Duration.ZERO,
+                false,
+                1,
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of());
         server = TestAdminServer.start(
                 new AdminSettings(ANY_PORT, null, List::of),
                 new AdminSources(

@@ -12,7 +12,8 @@ import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.admin.TestAdminServer;
 import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -214,20 +215,31 @@ class OperatorDrainTest {
         return Reply.json(200, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static AdminStatus status() {
+    private static Status status() {
         List<MemberStatus> members = Stream.of("web-1 a1", "web-2 b2", "web-3 c3", "web-3 d4")
                 .map(name -> new MemberStatus(
                         name,
                         name.replace(' ', '-'),
                         name.split(" ")[0],
                         Role.BACKEND,
-                        "10.0.0.7:10000",
+                        AddressText.parse("10.0.0.7:10000"),
                         MemberStatus.Condition.CONFIRMED,
                         false,
                         null))
                 .toList();
-        return new AdminStatus(
-                "1.0", "lb", Duration.ZERO, false, 1, members, List.of(), List.of(), List.of(), List.of(), List.of());
+        return new Status(
+                "1.0",
+                "lb",
+                Duration.ZERO,
+                false,
+                1,
+                members,
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of());
     }
 
     private int run(String... flags) {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.app.model.problem.ValueOrigin;
+
 /**
  * The effective value of a key, together with its origin.
  *

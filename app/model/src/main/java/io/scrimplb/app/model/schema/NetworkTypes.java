@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;

@@ -1,5 +1,8 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -9,14 +12,14 @@ public final class ProblemList {
     /** Prevents the errors of a broken file from flooding the terminal. */
     static final int MAX_PROBLEMS = 100;
 
-    private final List<ConfigProblem> problems = new ArrayList<>();
+    private final List<Problem> problems = new ArrayList<>();
     private int omitted;
 
     public void add(ValueOrigin origin, String path, String message) {
-        add(new ConfigProblem(origin, path, message));
+        add(SettingProblem.VALUE_INVALID.at(origin, path, message));
     }
 
-    public void add(ConfigProblem problem) {
+    public void add(Problem problem) {
         if (problems.size() == MAX_PROBLEMS) {
             omitted++;
             return;
@@ -42,10 +45,9 @@ public final class ProblemList {
     }
 
     /** Returns the problems found in files, sorted by line, followed by all other problems. */
-    public List<ConfigProblem> list() {
-        List<ConfigProblem> sorted = new ArrayList<>(problems);
-        sorted.sort(Comparator.comparing(
-                        (ConfigProblem problem) -> problem.origin() instanceof ValueOrigin.InFile ? 0 : 1)
+    public List<Problem> list() {
+        List<Problem> sorted = new ArrayList<>(problems);
+        sorted.sort(Comparator.comparing((Problem problem) -> problem.origin() instanceof ValueOrigin.InFile ? 0 : 1)
                 .thenComparingInt(problem -> problem.origin() instanceof ValueOrigin.InFile in ? in.line() : 0)
                 .thenComparingInt(problem -> problem.origin() instanceof ValueOrigin.InFile in ? in.column() : 0));
         if (omitted > 0) {
@@ -58,16 +60,16 @@ public final class ProblemList {
      * Truncates a list to {@value #MAX_PROBLEMS} problems. If problems are omitted, appends an entry that says how
      * many.
      */
-    public static List<ConfigProblem> shortened(List<ConfigProblem> all) {
+    public static List<Problem> shortened(List<Problem> all) {
         if (all.size() <= MAX_PROBLEMS) {
             return all;
         }
-        List<ConfigProblem> first = new ArrayList<>(all.subList(0, MAX_PROBLEMS));
+        List<Problem> first = new ArrayList<>(all.subList(0, MAX_PROBLEMS));
         first.add(more(all.size() - MAX_PROBLEMS));
         return first;
     }
 
-    private static ConfigProblem more(int omitted) {
-        return new ConfigProblem(ValueOrigin.DEFAULT, "", "and " + omitted + " more problems");
+    private static Problem more(int omitted) {
+        return SettingProblem.VALUE_INVALID.at(ValueOrigin.DEFAULT, "", "and " + omitted + " more problems");
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.proxy.spec.PathPrefix;
 import java.net.URI;
@@ -254,7 +255,7 @@ public final class ScalarTypes {
 
     /** Returns a type like {@link #choice(String, Class)} with explicit names, which must be in lower case. */
     public static <T> ScalarType<T> choice(String what, Map<String, T> known) {
-        return new ScalarType<>(String.join(" | ", known.keySet()), text -> {
+        return new ScalarType<>(known.keySet(), text -> {
             T found = known.get(text.toLowerCase(Locale.ROOT));
             if (found == null) {
                 throw unknown(what, text, known.keySet());

@@ -1,5 +1,7 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode.Kind;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;

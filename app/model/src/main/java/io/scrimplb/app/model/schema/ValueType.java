@@ -1,6 +1,7 @@
 package io.scrimplb.app.model.schema;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,11 +90,27 @@ public sealed interface ValueType<T> {
      */
     final class ScalarType<T> implements ValueType<T> {
         private final String label;
+        private final List<String> choices;
         private final Parser<T> parser;
 
         public ScalarType(String label, Parser<T> parser) {
+            this(label, List.of(), parser);
+        }
+
+        /** Creates a type whose label lists the words that it accepts. */
+        public ScalarType(Collection<String> choices, Parser<T> parser) {
+            this(String.join(" | ", choices), List.copyOf(choices), parser);
+        }
+
+        public ScalarType(String label, List<String> choices, Parser<T> parser) {
             this.label = label;
+            this.choices = choices;
             this.parser = parser;
+        }
+
+        /** Returns the values that an editor should suggest. The list is empty for most types. */
+        public List<String> choices() {
+            return choices;
         }
 
         @Override

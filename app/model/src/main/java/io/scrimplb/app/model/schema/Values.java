@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.app.model.problem.ValueOrigin;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;

@@ -56,10 +56,7 @@ public record SampledRequest(
                 from.application(),
                 path != null,
                 path == null ? from.protocol() : cut(String.valueOf(from.method())),
-                path == null
-                        ? cut(Objects.toString(from.host(), "")) + ":"
-                                + from.listener().replace("/udp", "")
-                        : url(from, path),
+                path == null ? cut(Objects.toString(from.host(), "")) + ":" + from.port() : url(from, path),
                 from.status(),
                 from.firstByteNanos() < 0 ? from.totalNanos() : from.firstByteNanos(),
                 from.backend(),
@@ -76,7 +73,7 @@ public record SampledRequest(
 
     private static String url(AccessRecord from, String path) {
         boolean encrypted = from.tls() != null;
-        String port = from.listener().equals(encrypted ? "443" : "80") ? "" : ":" + from.listener();
+        String port = from.port() == (encrypted ? 443 : 80) ? "" : ":" + from.port();
         int query = path.indexOf('?');
         return (encrypted ? "https://" : "http://")
                 + cut(Objects.toString(from.host(), "-"))

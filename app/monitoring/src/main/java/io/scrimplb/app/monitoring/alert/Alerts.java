@@ -4,13 +4,13 @@ import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.peers.MemberReports;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Member;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.seed.io.BoundedHttpClient;
@@ -69,7 +69,7 @@ public final class Alerts implements AutoCloseable {
 
     private record Received(Collection<SharedIncident> incidents, Instant at) {}
 
-    private final Supplier<Optional<AdminStatus>> status;
+    private final Supplier<Optional<Status>> status;
     private final Supplier<AlertConfig> config;
     private final Supplier<SharedConfig> shared;
 
@@ -102,7 +102,7 @@ public final class Alerts implements AutoCloseable {
      * @param file stores the open incidents, so that their end can be reported after a restart
      */
     public Alerts(
-            Supplier<Optional<AdminStatus>> status,
+            Supplier<Optional<Status>> status,
             Supplier<AlertConfig> config,
             Supplier<SharedConfig> shared,
             Peers peers,
@@ -168,7 +168,7 @@ public final class Alerts implements AutoCloseable {
 
     private boolean evaluate(PeerView view) {
         long start = System.nanoTime();
-        Optional<AdminStatus> settled = status.get();
+        Optional<Status> settled = status.get();
         if (settled.isEmpty()) {
             return false;
         }

@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import java.util.Locale;
 
 /** The machine-readable incident kinds that alerts contain. */

@@ -1,11 +1,11 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.routing.registry.LeaseStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
@@ -230,7 +230,7 @@ final class ProblemIncidents {
      * Returns a function that finds the tenant for a problem's subject. The result is the tenant that owns the
      * application or member, or an empty string if the operator owns it.
      */
-    static Function<Subject, String> tenants(AdminStatus status) {
+    static Function<Subject, String> tenants(Status status) {
         Map<Subject, String> known = new HashMap<>();
         return subject -> {
             // Build the map lazily, because only new incidents need it.

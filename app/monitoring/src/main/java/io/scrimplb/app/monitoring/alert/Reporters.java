@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.alert;
 
 import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;

@@ -2,8 +2,8 @@ package io.scrimplb.app.monitoring.alert;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonBindingException;
 import java.time.Instant;

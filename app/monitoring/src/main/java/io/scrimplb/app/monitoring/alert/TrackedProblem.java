@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
 
 /**
  * A problem that is being watched for alerting. Together, {@code kind} and {@code subject} identify its incident on all

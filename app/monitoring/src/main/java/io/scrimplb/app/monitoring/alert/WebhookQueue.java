@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.seed.io.Backoff;

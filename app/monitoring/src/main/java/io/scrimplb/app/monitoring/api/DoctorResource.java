@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.seed.io.JsonBinding;
 import java.nio.charset.StandardCharsets;

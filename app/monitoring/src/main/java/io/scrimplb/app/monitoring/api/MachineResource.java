@@ -14,8 +14,7 @@ import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.status.MemberEntry;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
@@ -26,7 +25,6 @@ import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.seed.address.HostAddresses;
-import io.scrimplb.seed.io.IpLiteral;
 import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -39,7 +37,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The API resource that lists the cluster's machines with their credentials, connection paths and state. Thread-safe.
@@ -104,7 +101,7 @@ public final class MachineResource implements Feature, MembershipEvents {
 
     private JsonNode machines() {
         List<HostReport.Entry> loadBalancers = fleet.hosts();
-        AdminStatus status = fleet.recentStatus();
+        Status status = fleet.recentStatus();
         Map<String, MemberStatus> members = new HashMap<>();
         status.members().forEach(member -> members.put(member.id(), member));
         Map<String, Offered> offered = new HashMap<>();
@@ -141,6 +138,7 @@ public final class MachineResource implements Feature, MembershipEvents {
                     listing.joinedBy(),
                     away ? MachineEntry.AWAY : listing.hasPresentSecret() ? MachineEntry.UP : MachineEntry.OLD_SECRET,
                     listing.present().map(present -> AddressText.of(present.address())),
+                    listing.present().map(present -> AddressText.host(present.address())),
                     ClaimsJson.texts(listing.claims()),
                     !listing.claims().isOperator(),
                     host,
@@ -159,14 +157,14 @@ public final class MachineResource implements Feature, MembershipEvents {
     }
 
     /**
-     * Maps the name of each backend that runs {@linkplain MemberEntry#backendBeside on the same machine as a load
+     * Maps the name of each backend that runs {@linkplain MemberStatus#backendBeside on the same machine as a load
      * balancer} to that load balancer's name.
      */
     private static Map<String, String> balancersByBackend(List<MemberStatus> members) {
-        List<MemberEntry> entries = members.stream().map(MemberEntry::of).toList();
+
         Map<String, String> balancers = new HashMap<>();
-        for (MemberEntry entry : entries) {
-            entry.backendBeside(entries).ifPresent(backend -> balancers.put(backend.name(), entry.name()));
+        for (MemberStatus member : members) {
+            member.backendBeside(members).ifPresent(backend -> balancers.put(backend.handle(), member.handle()));
         }
         return balancers;
     }
@@ -191,7 +189,7 @@ public final class MachineResource implements Feature, MembershipEvents {
     }
 
     private static Optional<String> path(MemberStatus member, Offered offered) {
-        InetAddress address = host(member.address());
+        InetAddress address = member.address().getAddress();
         boolean here = address != null && (address.isLoopbackAddress() || HostAddresses.isLocal(address));
         if (offered.tunnelled) {
             return Optional.of("tunnel");
@@ -199,11 +197,5 @@ public final class MachineResource implements Feature, MembershipEvents {
             return Optional.of("local");
         }
         return offered.remote || member.role() == Role.LOAD_BALANCER ? Optional.of("direct") : Optional.empty();
-    }
-
-    /** @param address an IP address followed by a port */
-    private static @Nullable InetAddress host(String address) {
-        return IpLiteral.parse(address.substring(0, Math.max(0, address.lastIndexOf(':'))))
-                .orElse(null);
     }
 }

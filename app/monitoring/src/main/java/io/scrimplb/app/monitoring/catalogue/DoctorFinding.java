@@ -1,11 +1,11 @@
 package io.scrimplb.app.monitoring.catalogue;
 
-import static io.scrimplb.app.core.process.ProblemCode.error;
-import static io.scrimplb.app.core.process.ProblemCode.passed;
-import static io.scrimplb.app.core.process.ProblemCode.unknown;
-import static io.scrimplb.app.core.process.ProblemCode.warning;
+import static io.scrimplb.app.model.problem.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.passed;
+import static io.scrimplb.app.model.problem.ProblemCode.unknown;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.ProblemCode;
 
 /**
  * The findings that {@code scrimp doctor} can report. The first argument of each definition names the check under which

@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.catalogue;
 
-import static io.scrimplb.app.core.process.ProblemCode.warning;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
 
 /** The problems of the access log, of alerts, and of collecting the status. */
 public enum MonitoringProblem implements ProblemCode {

@@ -10,12 +10,12 @@ import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
 import io.scrimplb.app.monitoring.report.RequestEntry;
-import io.scrimplb.app.monitoring.report.Status;
-import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.status.Status;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +33,7 @@ final class ApplicationDetails {
     private final ObjectNode all;
 
     private final Status view;
+    private final ApplicationEntry application;
 
     /** @throws CommandFailure if there is no such application */
     ApplicationDetails(ProcessApi process, StatusReader reader, String name) {
@@ -41,8 +42,9 @@ final class ApplicationDetails {
         copy(fleet, "applications", entry -> entry.path("name").asText().equals(name));
         String subject = Subject.application(name).toString();
         copy(fleet, "problems", entry -> entry.path("object").asText().equals(subject));
-        Status selected = reader.bind(all);
-        if (selected.applications().isEmpty()) {
+        List<ApplicationEntry> applications = reader.applications(all);
+        if (applications.isEmpty()) {
+            Status selected = reader.status(all);
             // The application is either unknown or was rejected. If it was rejected, the problem list has the reason,
             // so show that.
             throw selected.problems().isEmpty()
@@ -50,7 +52,7 @@ final class ApplicationDetails {
                     : new CommandFailure(
                             ExitCode.FAILURE,
                             name + " is not served: "
-                                    + selected.problems().get(0).toProblem().details());
+                                    + selected.problems().get(0).details());
         }
         if (!reader.ofBackend()) {
             String only = "?application=" + ProcessApi.encoded(name);
@@ -61,7 +63,8 @@ final class ApplicationDetails {
                     request -> !request.path("slow").asBoolean());
             all.set("unanswered", fleet.path("unanswered"));
         }
-        this.view = reader.bind(all);
+        this.view = reader.status(all);
+        this.application = applications.get(0);
     }
 
     private void copy(JsonNode from, String list, Predicate<JsonNode> wanted) {
@@ -78,18 +81,16 @@ final class ApplicationDetails {
     }
 
     private String sentence() {
-        ApplicationEntry application = view.applications().get(0);
-        return view.backend()
+        return view.isBackend()
                 ? "This backend offers " + StatusSummary.nameAtBackend(application)
                         + ". Run this command on a load balancer to see its traffic and its other endpoints."
-                : StatusSummary.trouble(view)
+                : StatusSummary.trouble(view, List.of(application))
                         .orElse(application.name() + ": " + StatusSummary.state(view, application));
     }
 
     void print(PrintWriter out) {
-        ApplicationEntry application = view.applications().get(0);
         out.println(sentence());
-        List<String> routes = new ArrayList<>(view.backend() ? application.domains() : List.of());
+        List<String> routes = new ArrayList<>(view.isBackend() ? application.domains() : List.of());
         all.path("routes")
                 .forEach(route -> routes.add(
                         (route.path("host").asText() + route.path("path").asText() + " at port "
@@ -101,10 +102,7 @@ final class ApplicationDetails {
             endpoints().forEach(out::println);
         }
         section(out, "VERSIONS", StatusSummary.versions(application));
-        section(
-                out,
-                "PROBLEMS",
-                view.problems().stream().map(ProblemEntry::sentence).toList());
+        section(out, "PROBLEMS", view.problems().stream().map(Problem::sentence).toList());
         List<String> failures = new ArrayList<>();
         all.path("requests")
                 .forEach(request -> failures.add(LogsCommand.line(ProcessApi.bind(request, RequestEntry.class))));
@@ -115,7 +113,7 @@ final class ApplicationDetails {
     private List<String> endpoints() {
         TextTable table =
                 new TextTable("ENDPOINT", "MACHINE", "VERSION", " REQ/S", " ERRORS/S", " P50", " IN FLIGHT", "STATE");
-        for (Endpoint endpoint : view.applications().get(0).endpoints()) {
+        for (Endpoint endpoint : application.endpoints()) {
             String version = Objects.requireNonNullElse(endpoint.version(), "");
             table.row(
                     endpoint.displayName(),

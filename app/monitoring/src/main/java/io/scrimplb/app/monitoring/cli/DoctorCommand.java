@@ -10,7 +10,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.api.DoctorResource.Entry;
 import io.scrimplb.app.monitoring.api.DoctorResource.Findings;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;

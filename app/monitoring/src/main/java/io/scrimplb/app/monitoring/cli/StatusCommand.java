@@ -10,8 +10,9 @@ import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
-import io.scrimplb.app.monitoring.report.Status;
-import io.scrimplb.app.routing.status.MemberEntry;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 import java.io.PrintWriter;
 import java.util.List;
@@ -62,14 +63,16 @@ public record StatusCommand(CommandContext context) {
         }
         ObjectNode all = reader.read();
 
-        Status fleet = reader.bind(all);
-        String sentence = fleet.backend() ? backendSentence(fleet) : StatusSummary.sentence(fleet);
+        Status fleet = reader.status(all);
+        List<ApplicationEntry> applications = reader.applications(all);
+        String sentence =
+                fleet.isBackend() ? backendSentence(fleet, applications) : StatusSummary.sentence(fleet, applications);
         process.find("/api/v1/bans?limit=0")
                 .ifPresent(counts -> all.putObject("bans")
                         .put("operator", counts.path("operator").asInt())
                         .put("automatic", counts.path("automatic").asInt()));
         if (!json) {
-            print(fleet, sentence);
+            print(fleet, applications, sentence);
             printBans(all.path("bans"));
 
         } else {
@@ -78,27 +81,27 @@ public record StatusCommand(CommandContext context) {
         return ExitCode.OK;
     }
 
-    private void print(Status fleet, String sentence) {
+    private void print(Status fleet, List<ApplicationEntry> applications, String sentence) {
         PrintWriter out = context.out();
         out.println(sentence);
-        if (!fleet.applications().isEmpty()) {
+        if (!applications.isEmpty()) {
             out.println();
-            (fleet.backend() ? offered(fleet) : applications(fleet)).forEach(out::println);
+            (fleet.isBackend() ? offered(applications) : applications(fleet, applications)).forEach(out::println);
         }
         out.println();
         TextTable members = new TextTable("MACHINE", "ROLE", "ADDRESS", "STATE");
-        for (MemberEntry member : first(fleet.machines())) {
-            boolean silent = fleet.unanswered().contains(member.name());
+        for (MemberStatus member : first(fleet.machines())) {
+            boolean silent = fleet.unanswered().contains(member.handle());
             members.row(
                     fleet.displayName(member),
                     StatusSummary.name(member.role())
                             + (fleet.backendBeside(member).isPresent() ? ", backend" : ""),
-                    member.address(),
-                    silent ? "does not answer" : member.state());
+                    AddressText.of(member.address()),
+                    silent ? "does not answer" : member.condition().label());
         }
         members.lines(Integer.MAX_VALUE).forEach(out::println);
         more(fleet.machines(), out);
-        List<String> versions = fleet.applications().stream()
+        List<String> versions = applications.stream()
                 .flatMap(application -> StatusSummary.versions(application).stream()
                         .map(text -> "- " + application.name() + " " + text))
                 .toList();
@@ -119,7 +122,7 @@ public record StatusCommand(CommandContext context) {
                 out.println("… and " + (fleet.problems().size() - MAX_PROBLEMS) + " more");
             }
         }
-        if (fleet.backend()) {
+        if (fleet.isBackend()) {
             out.println();
             out.println("Run this command on a load balancer to see traffic and the applications of other backends.");
         }
@@ -136,12 +139,11 @@ public record StatusCommand(CommandContext context) {
         }
     }
 
-    private static List<String> applications(Status fleet) {
+    private static List<String> applications(Status fleet, List<ApplicationEntry> applications) {
         TextTable table =
                 new TextTable("APPLICATION", "STATE", " ENDPOINTS", " REQ/S", " ERRORS/S", " P50", " P99", "DOMAINS");
-        List<ApplicationEntry> sorted = fleet.applications().stream()
-                .sorted(StatusSummary.byTrouble(fleet))
-                .toList();
+        List<ApplicationEntry> sorted =
+                applications.stream().sorted(StatusSummary.byTrouble(fleet)).toList();
         for (ApplicationEntry application : first(sorted)) {
             table.row(
                     application.name(),
@@ -161,9 +163,9 @@ public record StatusCommand(CommandContext context) {
         return lines;
     }
 
-    private static List<String> offered(Status fleet) {
+    private static List<String> offered(List<ApplicationEntry> applications) {
         TextTable table = new TextTable("OFFERS", "ROUTES");
-        first(fleet.applications())
+        first(applications)
                 .forEach(application -> table.row(StatusSummary.nameAtBackend(application), places(application)));
         return table.lines(Integer.MAX_VALUE);
     }
@@ -173,10 +175,8 @@ public record StatusCommand(CommandContext context) {
         return more < 0 ? "" : application.domains().get(0) + (more > 0 ? " and " + more + " more" : "");
     }
 
-    private static String backendSentence(Status fleet) {
-        String offered = fleet.applications().size() == 1
-                ? fleet.applications().get(0).name()
-                : fleet.applications().size() + " applications";
+    private static String backendSentence(Status fleet, List<ApplicationEntry> applications) {
+        String offered = applications.size() == 1 ? applications.get(0).name() : applications.size() + " applications";
         boolean joined = fleet.members().stream().anyMatch(member -> member.role() == Role.LOAD_BALANCER);
         return joined
                 ? "This backend offers " + offered + " to "
@@ -187,7 +187,7 @@ public record StatusCommand(CommandContext context) {
                 : "This backend has found no load balancer"
                         + (fleet.problems().isEmpty()
                                 ? "."
-                                : ": " + fleet.problems().get(0).toProblem().details());
+                                : ": " + fleet.problems().get(0).details());
     }
 
     private static <T> List<T> first(List<T> all) {

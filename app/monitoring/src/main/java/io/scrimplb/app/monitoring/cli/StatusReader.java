@@ -4,13 +4,15 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.ProcessApi;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
-import io.scrimplb.app.monitoring.report.Status;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.seed.io.JsonBinding;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,30 +23,37 @@ final class StatusReader {
     private static final String API = "/api/v1/";
 
     private final ProcessApi process;
-    private final boolean backend;
-    private final boolean secured;
+    private final Header header;
 
     StatusReader(ProcessApi process) {
         this.process = process;
         JsonNode status = process.get(API + "status");
-        this.backend = status.path("role").asText().equals("backend");
-        this.secured = status.path("secured").asBoolean(true);
+        this.header = new Header(
+                status.path("version").asText(),
+                status.path("role").asText(),
+                Duration.ofSeconds(status.path("uptime-seconds").asLong()),
+                status.path("secured").asBoolean(true),
+                status.path("revision").asLong());
     }
 
     /** Returns whether the process is a backend, which has little information about the cluster. */
     boolean ofBackend() {
-        return backend;
+        return header.role().equals("backend");
     }
 
     /** Returns a JSON object with the {@code applications}, {@code members} and {@code problems} lists. */
     ObjectNode read() {
-        if (backend && process.get(API + "status") instanceof ObjectNode status) {
+        if (ofBackend() && process.get(API + "status") instanceof ObjectNode status) {
             return status;
         }
-        // Assemble the status from three API resources. Each covers all load balancers, and lists those that did not
+        return read("problems", "members", "applications");
+    }
+
+    private ObjectNode read(String... parts) {
+        // Assemble the status from several API resources. Each covers all load balancers, and lists those that did not
         // respond under "unanswered".
-        ObjectNode all = JsonNodeFactory.instance.objectNode().put("secured", secured);
-        for (String part : new String[] {"problems", "members", "applications"}) {
+        ObjectNode all = JsonNodeFactory.instance.objectNode().put("secured", header.secured());
+        for (String part : parts) {
             JsonNode answer = process.get(API + part);
             all.set(part, answer.path(part));
             all.set("unanswered", answer.path("unanswered"));
@@ -53,29 +62,39 @@ final class StatusReader {
     }
 
     /** Returns the applications and the problems, without the members. */
-    Status traffic() {
-        Status applications = process.get(API + "applications", Status.class);
-        return new Status(
-                false,
-                applications.applications(),
-                List.of(),
-                bind(process.get(API + "problems")).problems(),
-                applications.unanswered());
+    ObjectNode readTraffic() {
+        return read("problems", "applications");
     }
 
     /** Converts the JSON returned by {@link #read} to a {@code Status}. The caller may have removed entries from it. */
-    Status bind(JsonNode response) {
+    Status status(JsonNode response) {
         addMissingFields(response.path("problems"));
-        if (!backend) {
-            return ProcessApi.bind(response, Status.class);
-        }
-        OfBackend status = ProcessApi.bind(response, OfBackend.class);
+        Lists lists = ProcessApi.bind(response, Lists.class);
         return new Status(
-                true,
-                status.applications().stream().map(Offered::toEntry).toList(),
-                status.members(),
-                status.problems(),
-                List.of());
+                header.version(),
+                header.role(),
+                header.uptime(),
+                header.secured(),
+                header.revision(),
+                lists.members().stream().map(MemberEntry::toStatus).toList(),
+                List.of(),
+                List.of(),
+                List.of(),
+                lists.problems().stream().map(ProblemEntry::toProblem).toList(),
+                List.of(),
+                lists.unanswered());
+    }
+
+    /** Returns the applications and their traffic from the JSON returned by {@link #read}. */
+    List<ApplicationEntry> applications(JsonNode response) {
+        List<ApplicationEntry> applications = new ArrayList<>();
+        for (JsonNode entry : response.path("applications")) {
+            applications.add(
+                    ofBackend()
+                            ? ProcessApi.bind(entry, Offered.class).toEntry()
+                            : ProcessApi.bind(entry, ApplicationEntry.class));
+        }
+        return applications;
     }
 
     /**
@@ -97,7 +116,9 @@ final class StatusReader {
         }
     }
 
-    private record OfBackend(List<Offered> applications, List<MemberEntry> members, List<ProblemEntry> problems) {}
+    private record Header(String version, String role, Duration uptime, boolean secured, long revision) {}
+
+    private record Lists(List<MemberEntry> members, List<ProblemEntry> problems, List<String> unanswered) {}
 
     /**
      * An application as listed in a backend's status. Unlike a load balancer's entry, it has no traffic figures and has

@@ -1,13 +1,12 @@
 package io.scrimplb.app.monitoring.cli;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
-import io.scrimplb.app.monitoring.report.Status;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
-import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Role;
 import java.util.Comparator;
 import java.util.List;
@@ -24,17 +23,18 @@ final class StatusSummary {
 
     /** Returns a comparator that orders applications by severity, then by error rate, then by name. */
     static Comparator<ApplicationEntry> byTrouble(Status fleet) {
-        Map<String, List<ProblemEntry>> problems = fleet.problemsByApplication();
+        Map<String, List<Problem>> problems = fleet.problems().stream()
+                .filter(problem -> problem.subject().isApplication())
+                .collect(Collectors.groupingBy(problem -> problem.subject().name()));
         return Comparator.comparingInt(
                         (ApplicationEntry application) -> rank(problems.getOrDefault(application.name(), List.of())))
                 .thenComparing(application -> -application.figures().errorsPerSecond())
                 .thenComparing(ApplicationEntry::name);
     }
 
-    private static int rank(List<ProblemEntry> problems) {
+    private static int rank(List<Problem> problems) {
         return problems.stream()
-                .mapToInt(problem ->
-                        WORST.contains(problem.condition()) ? WORST.indexOf(problem.condition()) : WORST.size())
+                .mapToInt(problem -> WORST.contains(problem.state()) ? WORST.indexOf(problem.state()) : WORST.size())
                 .min()
                 .orElse(WORST.size() + 1);
     }
@@ -57,7 +57,7 @@ final class StatusSummary {
                         .sorted()
                         .collect(Collectors.joining(", "));
         String detail = out.isEmpty() ? "" : ": " + out;
-        List<ProblemEntry> problems = fleet.problemsOf(application);
+        List<Problem> problems = fleet.problemsOf(application.name());
         if (!problems.isEmpty()) {
             return (rank(problems) < WORST.size() ? WORST.get(rank(problems)) : "needs attention") + detail;
         }
@@ -91,10 +91,10 @@ final class StatusSummary {
     }
 
     /** Returns a one-sentence summary of the cluster, including the cause and fix if there is a problem. */
-    static String sentence(Status fleet) {
-        return trouble(fleet)
+    static String sentence(Status fleet, List<ApplicationEntry> applications) {
+        return trouble(fleet, applications)
                 .orElseGet(() -> "No known problem: "
-                        + count(fleet.applications().size(), "application")
+                        + count(applications.size(), "application")
                         + (fleet.machines().stream().anyMatch(member -> member.role() == Role.BACKEND)
                                 ? " on " + count(fleet, Role.BACKEND)
                                 : "")
@@ -102,18 +102,18 @@ final class StatusSummary {
     }
 
     /** Returns the first problem, or any other reason why clients are not being served. */
-    static Optional<String> trouble(Status fleet) {
+    static Optional<String> trouble(Status fleet, List<ApplicationEntry> applications) {
         int more = fleet.problems().size() - 1;
         if (more >= 0) {
             return Optional.of((fleet.problems().get(0).isError() ? "" : "Warning: ")
                     + fleet.problems().get(0).sentence()
                     + (more == 0 ? "" : " (and " + count(more, "more problem") + ")"));
         }
-        if (fleet.applications().isEmpty()) {
+        if (applications.isEmpty()) {
             return Optional.of(
                     "There is no application yet. Add one: scrimp add NAME=PORT,DOMAIN; 'scrimp invite' prints the command for another machine");
         }
-        List<String> closed = fleet.applications().stream()
+        List<String> closed = applications.stream()
                 .filter(StatusSummary::isClosed)
                 .map(ApplicationEntry::name)
                 .toList();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -7,8 +8,10 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.Terminal;
-import io.scrimplb.app.monitoring.report.Status;
+import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.routing.status.Status;
 import java.io.IOException;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp top}, which shows live traffic. */
@@ -39,25 +42,27 @@ public record TopCommand(CommandContext context) {
             throw new CommandFailure("a backend has no traffic statistics; run this on a load balancer, or specify its"
                     + " address with --admin-address");
         }
-        Status fleet = reader.traffic();
+        JsonNode response = reader.readTraffic();
         if (context.interactive().getAsBoolean()) {
-            watch(reader, table, fleet);
+            watch(reader, table, response);
         } else {
-            int rows = fleet.applications().size() + 5;
-            table.lines(fleet, "", rows, PLAIN_COLUMNS).stream()
+            List<ApplicationEntry> applications = reader.applications(response);
+            int rows = applications.size() + 5;
+            table.lines(reader.status(response), applications, "", rows, PLAIN_COLUMNS).stream()
                     .limit(rows - 1)
                     .forEach(line -> context.out().println(line));
         }
         return ExitCode.OK;
     }
 
-    private void watch(StatusReader reader, TopTable table, Status first) throws InterruptedException {
-        Status fleet = first;
+    private void watch(StatusReader reader, TopTable table, JsonNode first) throws InterruptedException {
+        Status fleet = reader.status(first);
+        List<ApplicationEntry> applications = reader.applications(first);
         String failure = "";
         try (Terminal terminal = Terminal.open(context.out())) {
             long next = System.nanoTime();
             while (true) {
-                terminal.show(table.lines(fleet, failure, terminal.rows(), terminal.columns()));
+                terminal.show(table.lines(fleet, applications, failure, terminal.rows(), terminal.columns()));
                 long left = INTERVAL_MILLIS - (System.nanoTime() - next) / 1_000_000;
                 char key = terminal.key(Math.max(0, left));
                 if (key == QUIT) {
@@ -66,7 +71,9 @@ public record TopCommand(CommandContext context) {
                 table.press(key);
                 if (System.nanoTime() - next >= INTERVAL_MILLIS * 1_000_000) {
                     try {
-                        fleet = reader.traffic();
+                        JsonNode response = reader.readTraffic();
+                        fleet = reader.status(response);
+                        applications = reader.applications(response);
                         failure = "";
                     } catch (CommandFailure e) {
                         // Keep polling, because the load balancer may be restarting.

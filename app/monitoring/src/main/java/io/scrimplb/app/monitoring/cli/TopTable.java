@@ -4,7 +4,7 @@ import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
-import io.scrimplb.app.monitoring.report.Status;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -74,10 +74,10 @@ final class TopTable {
      *
      * @param failure the reason why the data is stale, or empty if it is current
      */
-    List<String> lines(Status fleet, String failure, int rows, int columns) {
-        List<Row> sorted = sort(endpoints ? endpoints(fleet) : applications(fleet));
+    List<String> lines(Status fleet, List<ApplicationEntry> applications, String failure, int rows, int columns) {
+        List<Row> sorted = sort(endpoints ? endpoints(applications) : applications(fleet, applications));
         List<String> lines = new ArrayList<>();
-        lines.add(TextTable.cut(failure.isEmpty() ? headline(fleet) : failure, columns));
+        lines.add(TextTable.cut(failure.isEmpty() ? headline(fleet, applications) : failure, columns));
         lines.add("");
         TextTable table = endpoints
                 ? new TextTable("APPLICATION", "ENDPOINT", " REQ/S", " ERR/S", " P50", " P99", " IN FLIGHT", "STATE")
@@ -103,11 +103,11 @@ final class TopTable {
         return lines;
     }
 
-    private static String headline(Status fleet) {
+    private static String headline(Status fleet, List<ApplicationEntry> applications) {
         double requests = 0;
         double errors = 0;
         long inFlight = 0;
-        for (ApplicationEntry application : fleet.applications()) {
+        for (ApplicationEntry application : applications) {
             requests += application.figures().requestsPerSecond();
             errors += application.figures().errorsPerSecond();
             inFlight += application.figures().inFlight();
@@ -117,7 +117,9 @@ final class TopTable {
                 : " (without " + String.join(", ", fleet.unanswered()) + ", which does not respond)";
         return FigureText.rate(requests) + " requests/s, " + FigureText.rate(errors) + " errors/s, " + inFlight
                 + " in flight" + silent
-                + StatusSummary.trouble(fleet).map(text -> ". " + text).orElse("");
+                + StatusSummary.trouble(fleet, applications)
+                        .map(text -> ". " + text)
+                        .orElse("");
     }
 
     private String help(int hidden) {
@@ -131,9 +133,9 @@ final class TopTable {
         return hidden > 0 ? help + "  (" + hidden + " more rows)" : help.toString();
     }
 
-    private static List<Row> applications(Status fleet) {
+    private static List<Row> applications(Status fleet, List<ApplicationEntry> applications) {
         List<Row> rows = new ArrayList<>();
-        for (ApplicationEntry application : fleet.applications()) {
+        for (ApplicationEntry application : applications) {
             rows.add(new Row(
                     application.name(),
                     application.servingEndpoints() + "/"
@@ -144,9 +146,9 @@ final class TopTable {
         return rows;
     }
 
-    private static List<Row> endpoints(Status fleet) {
+    private static List<Row> endpoints(List<ApplicationEntry> applications) {
         List<Row> rows = new ArrayList<>();
-        for (ApplicationEntry application : fleet.applications()) {
+        for (ApplicationEntry application : applications) {
             for (Endpoint endpoint : application.endpoints()) {
                 String state = endpoint.condition().isFit()
                         ? "ok"

@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;

@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import java.time.Duration;
 import java.time.Instant;

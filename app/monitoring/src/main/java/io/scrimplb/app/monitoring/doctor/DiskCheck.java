@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.seed.io.IoErrorText;
 import java.time.Duration;

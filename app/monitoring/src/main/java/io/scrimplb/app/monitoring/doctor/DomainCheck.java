@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.seed.address.HostLookup;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
@@ -10,7 +10,6 @@ import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.Prober.Result;
-import io.scrimplb.seed.Seed;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,11 +72,11 @@ final class EndpointCheck {
         Map<String, Result> results = new LinkedHashMap<>();
         for (ApplicationStatus application : applications) {
             for (EndpointStatus endpoint : application.endpoints()) {
-                if (endpoint.address().equals(EndpointStatus.RESPONDS) || endpoint.isHeld()) {
+                InetSocketAddress address = endpoint.socketAddress();
+                if (address == null || endpoint.isHeld()) {
                     results.put(endpoint.address(), Result.LISTENING);
                     continue;
                 }
-                InetSocketAddress address = address(endpoint.address());
                 if (endpoint.facts().containsKey(EndpointFact.SLEEPING)) {
                     // Do not probe a sleeping application that failed to start. That failure is already reported as a
                     // problem.
@@ -150,9 +149,9 @@ final class EndpointCheck {
         }
         for (EndpointStatus endpoint : application.endpoints()) {
             Result result = result(endpoint, results);
-            if (result != null && result != Result.LISTENING && isWanted(endpoint)) {
-                to.add(EndpointProblems.unreachable(
-                        name, endpoint.label(), address(endpoint.address()), false, result == Result.REFUSED));
+            InetSocketAddress address = endpoint.socketAddress();
+            if (address != null && result != null && result != Result.LISTENING && isWanted(endpoint)) {
+                to.add(EndpointProblems.unreachable(name, endpoint.label(), address, false, result == Result.REFUSED));
             }
         }
     }
@@ -164,11 +163,5 @@ final class EndpointCheck {
                 .filter(Subject::isApplication)
                 .map(Subject::name)
                 .collect(Collectors.toSet());
-    }
-
-    /** Parses {@code ADDRESS:PORT}. No DNS lookup occurs, because endpoints always have IP addresses. */
-    private static InetSocketAddress address(String text) {
-        Seed parsed = Seed.parse(text, Seed.DEFAULT_PORT);
-        return new InetSocketAddress(parsed.address(), parsed.port());
     }
 }

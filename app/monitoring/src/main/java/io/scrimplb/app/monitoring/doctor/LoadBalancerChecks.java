@@ -2,17 +2,16 @@ package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
-import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -40,7 +39,7 @@ import java.util.function.Supplier;
  * the suppliers.
  */
 public record LoadBalancerChecks(
-        Supplier<AdminStatus> status,
+        Supplier<Status> status,
         Supplier<ClusterView> members,
         Supplier<LoadBalancerConfig> config,
         ProxyEngine proxy,
@@ -50,9 +49,7 @@ public record LoadBalancerChecks(
 
     public Doctor doctor(PeerProbe others, SeedCheck seeds) {
         return new Doctor(
-                () -> fleet.status(FleetPart.PROBLEMS).problems().stream()
-                        .map(ProblemEntry::toProblem)
-                        .toList(),
+                () -> fleet.problems().stream().map(ProblemEntry::toProblem).toList(),
                 () -> List.of(
                         new Check(
                                 Doctor.CLUSTER,
@@ -145,7 +142,7 @@ public record LoadBalancerChecks(
     }
 
     private List<Problem> applications() {
-        AdminStatus now = status.get();
+        Status now = status.get();
         return EndpointCheck.run(now.applications(), EndpointCheck.troubled(now.problems()));
     }
 

@@ -6,7 +6,7 @@ import io.scrimplb.app.core.config.CertificateFiles;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.routing.registry.ListenPort;

@@ -1,14 +1,12 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.PeerProbe.Observation;
 import io.scrimplb.app.monitoring.doctor.PeerProbe.PeerResult;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.proxy.transport.Prober.Result;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -36,7 +34,7 @@ record PortCheck(PeerProbe others, String version) {
         TreeSet<Integer> udp = new TreeSet<>();
         for (ListenerStatus listener : listeners) {
             if (listener.bound()
-                    && !isLocal(listener.address())
+                    && !listener.address().getAddress().isLoopbackAddress()
                     && !listener.protocol().equals(ListenerStatus.HTTP3)) {
                 ListenPort port = listener.port();
                 (port.udp() ? udp : ports).add(port.number());
@@ -106,15 +104,5 @@ record PortCheck(PeerProbe others, String version) {
     private static String text(TreeSet<Integer> ports) {
         return (ports.size() == 1 ? "port " : "ports ")
                 + ports.stream().map(String::valueOf).collect(Collectors.joining(", "));
-    }
-
-    /** Returns whether a listener is bound to loopback. The address is an IP literal, so no DNS lookup occurs. */
-    private static boolean isLocal(String address) {
-        try {
-            return InetAddress.getByName(address.substring(0, address.lastIndexOf(':')))
-                    .isLoopbackAddress();
-        } catch (UnknownHostException e) {
-            return false;
-        }
     }
 }

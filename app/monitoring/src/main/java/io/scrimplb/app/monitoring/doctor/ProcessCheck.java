@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;

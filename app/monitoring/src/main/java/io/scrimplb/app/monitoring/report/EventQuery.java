@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import java.time.Duration;
 import java.time.Instant;

@@ -4,8 +4,8 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.routing.status.Status;
 import java.time.Duration;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -32,7 +32,7 @@ public final class FleetMonitor implements Feature {
     /** The maximum polling interval, which is also used while there are no requests or route changes. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(20);
 
-    private final Supplier<AdminStatus> status;
+    private final Supplier<Status> status;
     private final LongSupplier activity;
     private final BooleanSupplier settled;
     private final EventLog events;
@@ -50,7 +50,7 @@ public final class FleetMonitor implements Feature {
     private boolean sampling = true;
     private Runnable checks = () -> {};
 
-    private volatile @Nullable AdminStatus last;
+    private volatile @Nullable Status last;
 
     // Used only by the worker.
     private long pollNanos;
@@ -64,7 +64,7 @@ public final class FleetMonitor implements Feature {
      * @param closed the names of the applications in maintenance
      */
     public FleetMonitor(
-            Supplier<AdminStatus> status,
+            Supplier<Status> status,
             LongSupplier activity,
             BooleanSupplier settled,
             EventLog events,
@@ -107,7 +107,7 @@ public final class FleetMonitor implements Feature {
     }
 
     private synchronized void observe() {
-        AdminStatus known = last;
+        Status known = last;
         if (known != null && serving) {
             history.ledger()
                     .observe(known, closed.get()::contains, history.clock().millis(), System.nanoTime());
@@ -124,7 +124,7 @@ public final class FleetMonitor implements Feature {
         changing = present != polledActivity;
         polledActivity = present;
         polledAtNanos = start;
-        AdminStatus now = status.get();
+        Status now = status.get();
         if (last == null) {
             now.members().stream()
                     .filter(MemberStatus::self)

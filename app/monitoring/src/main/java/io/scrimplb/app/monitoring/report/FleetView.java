@@ -13,8 +13,10 @@ import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.LocalReport.ProcessEntry;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficStats;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.JsonBinding;
@@ -171,9 +173,9 @@ public final class FleetView implements Feature {
         }
     }
 
-    /** Returns the status of the cluster, in which only the requested list is filled in. */
-    public Status status(FleetPart part) {
-        return JsonBinding.STANDARD.fromTree(read(part, ""), Status.class);
+    /** Returns the problems of all load balancers, with errors first, and then from oldest to newest. */
+    public List<ProblemEntry> problems() {
+        return Entries.read(read(FleetPart.PROBLEMS, "").path(FleetPart.PROBLEMS.label()), ProblemEntry.class);
     }
 
     /** Returns what each load balancer reports about its host. */
@@ -182,7 +184,7 @@ public final class FleetView implements Feature {
     }
 
     /** See {@link LocalReport#recentStatus}. */
-    public AdminStatus recentStatus() {
+    public Status recentStatus() {
         return local.recentStatus();
     }
 
@@ -314,7 +316,7 @@ public final class FleetView implements Feature {
             ObjectNode entry = list.addObject();
             entry.put("name", member.handle());
             entry.put("id", member.id());
-            entry.put("address", member.address());
+            entry.put("address", AddressText.of(member.address()));
             entry.put("state", member.condition().label());
             entry.put("self", member.self());
             entry.put("answered", byName.containsKey(member.handle()));

@@ -4,7 +4,7 @@ import io.scrimplb.app.routing.condition.HostLoadMeter;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.HostLoad;
 import java.util.HashMap;
@@ -39,7 +39,7 @@ public final class HostReport {
     private Optional<HostLoad> load = Optional.empty();
 
     /** Returns the current report. May block for the duration of a measurement. */
-    Entry read(AdminStatus status) {
+    Entry read(Status status) {
         Map<String, Integer> inFlight = new HashMap<>();
         for (ApplicationStatus application : status.applications()) {
             for (EndpointStatus endpoint : application.endpoints()) {

@@ -12,16 +12,17 @@ import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Version;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.CertificateEntry;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.SeedStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.app.routing.traffic.TrafficSample;
 import io.scrimplb.app.routing.traffic.TrafficStats;
@@ -97,13 +98,13 @@ public final class LocalReport {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) String path,
             String application) {}
 
-    private record Taken(AdminStatus status, long nanos) {}
+    private record Taken(Status status, long nanos) {}
 
     private volatile @Nullable Taken last;
-    private final Supplier<AdminStatus> status;
+    private final Supplier<Status> status;
 
     private final TrafficCounters traffic;
-    private final Supplier<Map<String, String>> reasons;
+    private final Supplier<Map<String, Reason>> reasons;
     private final Supplier<Optional<SeedStatus>> seeds;
     private final RequestSampler sampler;
 
@@ -112,9 +113,9 @@ public final class LocalReport {
      * @param seeds empty before the seed source is open
      */
     public LocalReport(
-            Supplier<AdminStatus> status,
+            Supplier<Status> status,
             TrafficCounters traffic,
-            Supplier<Map<String, String>> reasons,
+            Supplier<Map<String, Reason>> reasons,
             Supplier<Optional<SeedStatus>> seeds,
             RequestSampler sampler) {
         this.status = status;
@@ -126,8 +127,8 @@ public final class LocalReport {
     }
 
     /** Returns a freshly computed status. */
-    public AdminStatus status() {
-        AdminStatus now = status.get();
+    public Status status() {
+        Status now = status.get();
         last = now.applications().size() > MANY_APPLICATIONS ? new Taken(now, System.nanoTime()) : null;
         return now;
     }
@@ -136,7 +137,7 @@ public final class LocalReport {
      * Returns the status for callers that poll, such as the console and alerts. With many applications, it may be a few
      * seconds old.
      */
-    public AdminStatus recentStatus() {
+    public Status recentStatus() {
         Taken taken = last;
         return taken != null && System.nanoTime() - taken.nanos < RECENT_NANOS ? taken.status : status();
     }
@@ -148,7 +149,7 @@ public final class LocalReport {
                 : applications(status(), only::equals, Integer.MAX_VALUE);
     }
 
-    Stream<ApplicationEntry> applications(AdminStatus of, Predicate<String> wanted, int maxDomains) {
+    Stream<ApplicationEntry> applications(Status of, Predicate<String> wanted, int maxDomains) {
         TrafficSample sample = new TrafficSample(traffic, System.nanoTime(), wanted);
         List<ApplicationStatus> shown = of.applications().stream()
                 .filter(application -> wanted.test(application.name()))
@@ -158,12 +159,12 @@ public final class LocalReport {
         boolean fit = shown.stream()
                 .flatMap(application -> application.endpoints().stream())
                 .allMatch(EndpointStatus::serves);
-        Map<String, String> why = fit ? Map.of() : reasons.get();
+        Map<String, Reason> why = fit ? Map.of() : reasons.get();
         return shown.stream().map(application -> application(application, sample, why, maxDomains));
     }
 
     private static ApplicationEntry application(
-            ApplicationStatus application, TrafficSample sample, Map<String, String> why, int maxDomains) {
+            ApplicationStatus application, TrafficSample sample, Map<String, Reason> why, int maxDomains) {
         Map<String, Double> errors = new HashMap<>();
         sample.errors(application.name())
                 .forEach((cause, rate) -> errors.put(cause.label(), TrafficStats.rounded(rate)));
@@ -187,8 +188,8 @@ public final class LocalReport {
     }
 
     private static Endpoint endpoint(
-            ApplicationStatus application, EndpointStatus endpoint, TrafficSample sample, Map<String, String> why) {
-        String reason = why.get(application.name() + ' ' + endpoint.address());
+            ApplicationStatus application, EndpointStatus endpoint, TrafficSample sample, Map<String, Reason> why) {
+        Reason reason = why.get(application.name() + ' ' + endpoint.address());
         return new Endpoint(
                 endpoint.address(),
                 endpoint.member(),
@@ -197,7 +198,7 @@ public final class LocalReport {
                 endpoint.name(),
                 endpoint.weight(),
                 endpoint.version(),
-                Condition.of(endpoint, reason != null && application.isUdp() ? EndpointProblems.ofUdp(reason) : reason),
+                Condition.of(endpoint, reason == null ? null : reason.describe(application.isUdp())),
                 TrafficFigures.forMerging(sample.endpoint(application.name(), endpoint.address())),
                 List.of());
     }
@@ -217,7 +218,7 @@ public final class LocalReport {
     }
 
     ProcessEntry loadBalancer() {
-        AdminStatus now = status.get();
+        Status now = status.get();
         TrafficSample sample = new TrafficSample(traffic, System.nanoTime());
         double cpu = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuLoad();
         long memory = ProcessMetrics.residentBytes();

@@ -7,8 +7,8 @@ import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,10 +57,9 @@ public final class Overview {
      * @param limit from 0 to {@link #MAX_ROWS}
      */
     public ObjectNode page(HistorySpan span, String filter, int offset, int limit) {
-        Status cluster = fleet.status(FleetPart.PROBLEMS);
-        List<ProblemEntry> problems = cluster.problems();
-        Map<String, List<ProblemEntry>> byApplication = cluster.problemsByApplication();
-        AdminStatus status = fleet.recentStatus();
+        List<ProblemEntry> problems = fleet.problems();
+        Map<String, List<ProblemEntry>> byApplication = byApplication(problems);
+        Status status = fleet.recentStatus();
         String wanted = filter.strip().toLowerCase(Locale.ROOT);
         List<ApplicationStatus> matched = new ArrayList<>(status.applications());
         matched.removeIf(application -> !wanted.isEmpty() && !matches(application, wanted));
@@ -107,16 +107,21 @@ public final class Overview {
         ObjectNode answer = fleet.read(FleetPart.OVERVIEW, new OverviewQuery(span, true, List.of(name)).text())
                 .deepCopy();
         JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
-        return row(entries, name, fleet.status(FleetPart.PROBLEMS).problemsByApplication())
-                .map(row -> {
-                    AdminStatus status = fleet.recentStatus();
-                    var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.of(name));
-                    status.applications().stream()
-                            .filter(application -> application.name().equals(name))
-                            .forEach(application -> access.describe(application, URLS_OF_ONE, row));
-                    answer.setAll(row);
-                    return answer;
-                });
+        return row(entries, name, byApplication(fleet.problems())).map(row -> {
+            Status status = fleet.recentStatus();
+            var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.of(name));
+            status.applications().stream()
+                    .filter(application -> application.name().equals(name))
+                    .forEach(application -> access.describe(application, URLS_OF_ONE, row));
+            answer.setAll(row);
+            return answer;
+        });
+    }
+
+    private static Map<String, List<ProblemEntry>> byApplication(List<ProblemEntry> problems) {
+        return problems.stream()
+                .filter(problem -> problem.subject().isApplication())
+                .collect(Collectors.groupingBy(problem -> problem.subject().name()));
     }
 
     private static Optional<ObjectNode> row(JsonNode entries, String name, Map<String, List<ProblemEntry>> problems) {

@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import java.nio.charset.StandardCharsets;

@@ -2,17 +2,17 @@ package io.scrimplb.app.monitoring.report;
 
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.MemberStatus.Condition;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.ClusterEvent.Target;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -41,16 +41,16 @@ final class StatusChanges {
             EndpointFact.HELD,
             EndpointFact.SLEEPING);
 
-    private final AdminStatus before;
-    private final AdminStatus after;
+    private final Status before;
+    private final Status after;
     private final List<ClusterEvent> events = new ArrayList<>();
 
-    private StatusChanges(AdminStatus before, AdminStatus after) {
+    private StatusChanges(Status before, Status after) {
         this.before = before;
         this.after = after;
     }
 
-    static List<ClusterEvent> between(AdminStatus before, AdminStatus after) {
+    static List<ClusterEvent> between(Status before, Status after) {
         StatusChanges changes = new StatusChanges(before, after);
         changes.members();
         changes.applications();
@@ -269,7 +269,7 @@ final class StatusChanges {
         }
     }
 
-    private static Set<String> texts(AdminStatus status) {
+    private static Set<String> texts(Status status) {
         return status.problems().stream().map(StatusChanges::text).collect(Collectors.toSet());
     }
 

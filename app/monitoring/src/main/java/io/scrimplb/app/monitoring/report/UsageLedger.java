@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.report;
 
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.io.IOException;
@@ -173,7 +173,7 @@ final class UsageLedger {
      * @param closed tests whether an application is in maintenance
      * @param nowNanos the current {@link System#nanoTime()}
      */
-    synchronized void observe(AdminStatus status, Predicate<String> closed, long nowMillis, long nowNanos) {
+    synchronized void observe(Status status, Predicate<String> closed, long nowMillis, long nowNanos) {
         moveTo(nowMillis);
         long seconds = elapse(nowMillis, nowNanos);
         Set<Account> present = Collections.newSetFromMap(

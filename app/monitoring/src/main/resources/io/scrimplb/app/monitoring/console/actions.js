@@ -29,7 +29,7 @@ export function drain(application, endpoint) {
 /** Drains the endpoint that a problem blames. */
 export const drainAt = reading(async (application, address) => {
   const endpoint = (await read(applicationPath(application))).endpoints.find(one => one.address === address);
-  if (!endpoint) throw new Error('this endpoint is gone');
+  if (!endpoint) throw new Error('This endpoint is gone.');
   drain(application, endpoint);
 });
 

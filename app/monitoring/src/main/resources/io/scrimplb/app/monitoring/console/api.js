@@ -42,7 +42,7 @@ async function request(method, path, body, revision) {
     });
     text = (await response.text()).trim();
   } catch {
-    throw new ApiError(0, 'the load balancer does not answer');
+    throw new ApiError(0, 'The load balancer does not answer.');
   }
   if (response.status === 401 && path !== 'session') dispatchEvent(new Event('signed-out'));
   if (!response.ok) throw new ApiError(response.status, text || `status ${response.status}`);

@@ -3,7 +3,7 @@ import * as actions from './actions.js';
 import { applicationPath, withQuery } from './api.js';
 import { TrafficCard, UsageCard } from './charts.js';
 import { RecentEvents } from './events.js';
-import { ago, availability, capital, count, date, duration, list, moment, percent, plural, sentence } from './format.js';
+import { ago, availability, capital, count, date, duration, list, localTimes, moment, percent, plural } from './format.js';
 import { isHttp, Problems, Protection, Routes, stateOf, Totals, unitOf } from './overview.js';
 import { RequestList } from './requests.js';
 import { applicationLink, Card, html, lines, Mark, named, pace, Page, Pending, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
@@ -83,7 +83,7 @@ function Certificate({ domain }) {
   const found = data?.certificates.find(one => one.hosts.includes(domain)) ?? data?.certificates.find(one => one.hosts.includes(wildcard));
   if (!data) return null;
   const state = !found ? 'has no certificate' : found['not-after'] ? `has a certificate valid until ${date(found['not-after'])}` : 'is waiting for its certificate';
-  return html`<p>${domain} <a href=${withQuery('#/certificates', { filter: found?.name })}>${state}</a>. ${found?.problem && sentence(found.problem)}</p>`;
+  return html`<p>${domain} <a href=${withQuery('#/certificates', { filter: found?.name })}>${state}</a>. ${found?.problem && localTimes(found.problem)}</p>`;
 }
 
 /** Where the application is defined, the certificates of its first domains, and each setting with its origin. */
@@ -92,9 +92,10 @@ function Settings({ application }) {
   const places = useResource(withQuery('definitions', { application: name }), 15000, site.changed).data?.applications[0]?.['defined-in'] ?? [];
   const values = useResource(`effective-config/${encodeURIComponent(name)}`, 15000, site.changed).data?.values.filter(one => one.value !== null) ?? [];
   // The key of an endpoint's setting contains its address, which is an internal one if it is reached through a tunnel.
-  const shownKey = key => application.endpoints.reduce((text, { address, label }) => text.split(`.${address}.`).join(`.${label || address}.`), key);
+  const shownKeys = new Map(application.endpoints.flatMap(({ address, label }) =>
+    ['state', 'weight'].map(setting => [`endpoints.${address}.${setting}`, `endpoints.${label || address}.${setting}`])));
   const table = rows => html`<${Table} rows=${rows} rowKey=${one => one.key} none="All settings have their defaults." columns=${[
-    ['Setting', one => lines(shownKey(one.key), one.origin)], ['Value', one => one.value]]} />`;
+    ['Setting', one => lines(shownKeys.get(one.key) ?? one.key, one.origin)], ['Value', one => one.value]]} />`;
   return html`
     <${Card} id="settings" title="Settings">
       ${places.length > 0 && html`<p>Defined in ${list(places.map(one => one.place))}.</p>`}

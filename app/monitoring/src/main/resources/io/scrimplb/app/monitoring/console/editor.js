@@ -80,7 +80,7 @@ function fileStep(values, start, hashOf) {
 /** The steps that save the form. Protection comes first, so that the application is never public without it. */
 async function plan(values, start, wantsHttps, hashes) {
   const { name, place } = values, kind = isDocument(values) ? 'static-backends' : 'applications';
-  if (!start.document && await find(applicationPath(name))) throw new Error(`an application named ${name} already exists; choose another name, or edit that one`);
+  if (!start.document && await find(applicationPath(name))) throw new Error(`An application named ${name} already exists; choose another name, or edit that one.`);
   for (const { password } of values.login === 'password' ? values.users : []) {
     if (!password || hashes.has(password)) continue;
     const { hash } = await send('POST', 'password-hashes', { password });

@@ -13,8 +13,6 @@ const isOut = ({ service }) => service === 'draining' || service === 'disabled';
 
 export const machineMark = machine => isOut(machine) ? 'paused' : { up: 'ok', away: 'error' }[machine.state] ?? 'warning';
 
-const ipAddress = ({ address }) => address?.replace(/(?<=^[\d.]+|]):\d+$/, '');
-
 /** The API lists processes. This merges a load balancer and the backend on its machine into one entry. */
 export function byMachine(all) {
   const merged = all.map(one => one.role === 'backend' ? null : all.find(other => one.member && other['shown-with'] === one.member));
@@ -110,7 +108,7 @@ export function MachinesPage({ route }) {
       <section class="card" id="machines" aria-label="All machines">
         ${machines ? html`<${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="There are no machines." columns=${[
     ['Machine', one => named(machineMark(one), one.label, html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`)],
-    ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], ipAddress(one))],
+    ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], one['ip-address'])],
     ['Applications', applicationsOf],
     ['Load', one => (one.cpu ?? one.memory) != null && html`<div>${meter('CPU', one.cpu)}${meter('Memory', one.memory)}</div>`],
     ['Version', one => one.version],

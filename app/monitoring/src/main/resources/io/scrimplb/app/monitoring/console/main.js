@@ -102,7 +102,7 @@ async function logIn({ token, ...credentials }) {
   const session = await read('session').catch(error => ({ error }));
   if (session.name && !session.ways) return session;
   forgetToken();
-  throw session.error ?? new Error('the token is wrong, or has expired');
+  throw session.error ?? new Error('The token is wrong, or has expired.');
 }
 
 function LoginPage({ ways = [], 'login-url': loginUrl, error: first, onSession }) {
@@ -156,7 +156,7 @@ function Root() {
   }
 
   useEvent('hashchange', () => setRoute(currentRoute()));
-  useEvent('signed-out', () => identify(new Error('the session has ended; log in again')));
+  useEvent('signed-out', () => identify(new Error('The session has ended; log in again.')));
   useEffect(() => {
     if (ticket) {
       history.replaceState(null, '', '#/');

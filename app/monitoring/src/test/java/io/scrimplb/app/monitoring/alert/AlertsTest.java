@@ -14,12 +14,12 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.AlertFeature;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig.Format;
@@ -33,8 +33,9 @@ import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberProblems;
@@ -159,7 +160,7 @@ class AlertsTest {
         advanceUntil(() -> clock.instant().isAfter(end));
     }
 
-    private AdminStatus status(String balancer) {
+    private Status status(String balancer) {
         List<Problem> own = new ArrayList<>(untroubled.contains(balancer) ? List.of() : problems);
         if (endpoints.isEmpty() && !overrides.closed(clock.instant()).contains("blog")) {
             own.add(TestProblems.inCondition(Subject.application("blog"), Problem.DOWN, "blog is down", "start it"));
@@ -168,7 +169,8 @@ class AlertsTest {
         ApplicationStatus blog = new ApplicationStatus("blog", "http", List.of(), endpoints, null);
         List<ApplicationStatus> all = new ArrayList<>(ofTenants);
         all.add(blog);
-        return new AdminStatus("1", "lb", Duration.ZERO, true, 1, members, all, List.of(), List.of(), own, List.of());
+        return new Status(
+                "1", "lb", Duration.ZERO, true, 1, members, all, List.of(), List.of(), own, List.of(), List.of());
     }
 
     private Webhook webhook(Format format, String token) {
@@ -338,7 +340,14 @@ class AlertsTest {
 
     private static MemberStatus backend(String handle, MemberStatus.Condition condition) {
         return new MemberStatus(
-                handle, handle, "web1", Role.BACKEND, "10.0.0.7:9999", condition, false, Claims.UNLIMITED);
+                handle,
+                handle,
+                "web1",
+                Role.BACKEND,
+                AddressText.parse("10.0.0.7:9999"),
+                condition,
+                false,
+                Claims.UNLIMITED);
     }
 
     @Test

@@ -2,9 +2,9 @@ package io.scrimplb.app.monitoring.alert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

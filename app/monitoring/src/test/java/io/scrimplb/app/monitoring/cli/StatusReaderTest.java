@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.cli.ProcessApi;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +24,6 @@ final class StatusReaderTest {
 
         ProblemEntry problem = ProcessApi.bind(entries.get(0), ProblemEntry.class);
         assertThat(problem.subject()).isEqualTo(Subject.application("blog"));
-        assertThat(problem.sentence()).isEqualTo("blog is down: start it");
+        assertThat(problem.toProblem().sentence()).isEqualTo("blog is down: start it");
     }
 }

@@ -2,18 +2,19 @@ package io.scrimplb.app.monitoring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
-import io.scrimplb.app.monitoring.report.Status;
+import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryProblem;
-import io.scrimplb.app.routing.status.MemberEntry;
-import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -24,29 +25,27 @@ import org.junit.jupiter.api.Test;
 
 /** The sentence of {@code scrimp status}, and the table of {@code scrimp top}. */
 class StatusSummaryTest {
-    private static final ProblemEntry REFUSED = problem("shop", "web1:8082 accepts no connections: start it", "down");
+    private static final Problem REFUSED = problem("shop", "web1:8082 accepts no connections: start it", "down");
 
     @Test
     void theSentenceHasTheFirstProblemWithItsOwnCause() {
-        ProblemEntry other = problem("blog", "its machine is away", "down");
+        Problem other = problem("blog", "its machine is away", "down");
 
-        assertThat(StatusSummary.sentence(fleet(List.of(app("shop", 5, "ejected")), REFUSED, other)))
+        assertThat(StatusSummary.sentence(fleet(REFUSED, other), List.of(app("shop", 5, "ejected"))))
                 .isEqualTo("shop is down: " + REFUSED.message() + " (and 1 more problem)");
-        assertThat(StatusSummary.sentence(fleet(List.of(), REFUSED))).startsWith("shop is down");
+        assertThat(StatusSummary.sentence(fleet(REFUSED), List.of())).startsWith("shop is down");
     }
 
     @Test
     void theStateOfAnApplicationFollowsFromItsProblems() {
-        Status fleet = fleet(
-                List.of(
-                        app("blog", 0, "", "waiting"),
-                        app("half", 0, "", "draining"),
-                        app("site", 0, ""),
-                        app("wiki", 0, "ejected")),
-                problem("site", "has a note", ""),
-                problem("wiki", "has no endpoint", "down"));
+        List<ApplicationEntry> applications = List.of(
+                app("blog", 0, "", "waiting"),
+                app("half", 0, "", "draining"),
+                app("site", 0, ""),
+                app("wiki", 0, "ejected"));
+        Status fleet = fleet(problem("site", "has a note", ""), problem("wiki", "has no endpoint", "down"));
 
-        assertThat(fleet.applications().stream().sorted(StatusSummary.byTrouble(fleet)))
+        assertThat(applications.stream().sorted(StatusSummary.byTrouble(fleet)))
                 .map(application -> application.name() + " " + StatusSummary.state(fleet, application))
                 .containsExactly("wiki down: ejected", "site needs attention", "blog ok", "half ok: draining");
     }
@@ -54,48 +53,120 @@ class StatusSummaryTest {
     @Test
     void theSentenceDoesNotClaimMoreThanIsKnown() {
         ApplicationEntry blog = app("blog", 100, "");
-        MemberEntry alone = new MemberEntry("vps", "vps", "vps", Role.LOAD_BALANCER, "10.0.0.1:9999", "present");
+        MemberStatus alone = new MemberStatus(
+                "vps",
+                "vps",
+                "vps",
+                Role.LOAD_BALANCER,
+                AddressText.parse("10.0.0.1:9999"),
+                MemberStatus.Condition.PRESENT,
+                false,
+                null);
 
-        assertThat(StatusSummary.sentence(fleet(List.of(blog))))
+        assertThat(StatusSummary.sentence(fleet(), List.of(blog)))
                 .isEqualTo("No known problem: 1 application on 1 backend, served by 2 load balancers");
-        assertThat(StatusSummary.sentence(fleet(List.of())))
+        assertThat(StatusSummary.sentence(fleet(), List.of()))
                 .startsWith("There is no application yet. Add one: scrimp add");
-        assertThat(StatusSummary.sentence(new Status(false, List.of(blog), List.of(alone), List.of(), List.of())))
+        assertThat(StatusSummary.sentence(viewOf(alone), List.of(blog)))
                 .isEqualTo("No known problem: 1 application, served by 1 load balancer");
     }
 
     @Test
     void aBackendOnTheMachineOfALoadBalancerIsShownWithItWhileItWorks() {
-        MemberEntry balancer = new MemberEntry("a", "vps-a", "vps", Role.LOAD_BALANCER, "10.0.0.1:9999", "present");
-        MemberEntry beside = new MemberEntry("b", "vps-b", "vps", Role.BACKEND, "10.0.0.1:10000", "confirmed");
-        MemberEntry away = new MemberEntry("b", "vps-b", "vps", Role.BACKEND, "10.0.0.1:10000", "away");
-        MemberEntry namesake = new MemberEntry("b", "vps-b", "vps", Role.BACKEND, "10.0.0.2:10000", "confirmed");
+        MemberStatus balancer = new MemberStatus(
+                "a",
+                "vps-a",
+                "vps",
+                Role.LOAD_BALANCER,
+                AddressText.parse("10.0.0.1:9999"),
+                MemberStatus.Condition.PRESENT,
+                false,
+                null);
+        MemberStatus beside = new MemberStatus(
+                "b",
+                "vps-b",
+                "vps",
+                Role.BACKEND,
+                AddressText.parse("10.0.0.1:10000"),
+                MemberStatus.Condition.CONFIRMED,
+                false,
+                null);
+        MemberStatus away = new MemberStatus(
+                "b",
+                "vps-b",
+                "vps",
+                Role.BACKEND,
+                AddressText.parse("10.0.0.1:10000"),
+                MemberStatus.Condition.AWAY,
+                false,
+                null);
+        MemberStatus namesake = new MemberStatus(
+                "b",
+                "vps-b",
+                "vps",
+                Role.BACKEND,
+                AddressText.parse("10.0.0.2:10000"),
+                MemberStatus.Condition.CONFIRMED,
+                false,
+                null);
 
         assertThat(viewOf(beside, balancer).machines()).containsExactly(balancer);
-        assertThat(StatusSummary.sentence(viewOf(beside, balancer))).doesNotContain("backend");
+        assertThat(StatusSummary.sentence(viewOf(beside, balancer), List.of(app("blog", 100, ""))))
+                .doesNotContain("backend");
         assertThat(viewOf(away, balancer).machines()).containsExactly(away, balancer);
         assertThat(viewOf(namesake, balancer).machines()).containsExactly(namesake, balancer);
     }
 
     @Test
     void theBackendThatThePackageInvitesIsShownWithItsLoadBalancer() {
-        MemberEntry balancer =
-                new MemberEntry("a", "a", "vps.example.com", Role.LOAD_BALANCER, "10.0.0.1:9999", "present");
-        MemberEntry beside = new MemberEntry("b", "b", "vps-backend-3c4b", Role.BACKEND, "10.0.0.1:10000", "confirmed");
+        MemberStatus balancer = new MemberStatus(
+                "a",
+                "a",
+                "vps.example.com",
+                Role.LOAD_BALANCER,
+                AddressText.parse("10.0.0.1:9999"),
+                MemberStatus.Condition.PRESENT,
+                false,
+                null);
+        MemberStatus beside = new MemberStatus(
+                "b",
+                "b",
+                "vps-backend-3c4b",
+                Role.BACKEND,
+                AddressText.parse("10.0.0.1:10000"),
+                MemberStatus.Condition.CONFIRMED,
+                false,
+                null);
 
         assertThat(viewOf(beside, balancer).machines()).containsExactly(balancer);
     }
 
-    private static Status viewOf(MemberEntry... members) {
-        return new Status(false, List.of(app("blog", 100, "")), List.of(members), List.of(), List.of());
+    private static Status viewOf(MemberStatus... members) {
+        return status(List.of(members), List.of());
+    }
+
+    private static Status status(List<MemberStatus> members, List<Problem> problems) {
+        return new Status(
+                "1",
+                "lb",
+                Duration.ZERO,
+                true,
+                1,
+                members,
+                List.of(),
+                List.of(),
+                List.of(),
+                problems,
+                List.of(),
+                List.of());
     }
 
     @Test
     void aMaintenanceIsNamedAndIsNoFailure() {
         ApplicationEntry shop = app("shop", figures(10, 10), Map.of("maintenance", 10.0), "");
 
-        assertThat(StatusSummary.state(fleet(List.of(shop)), shop)).isEqualTo("maintenance");
-        assertThat(StatusSummary.sentence(fleet(List.of(shop)))).isEqualTo("shop is closed for maintenance");
+        assertThat(StatusSummary.state(fleet(), shop)).isEqualTo("maintenance");
+        assertThat(StatusSummary.sentence(fleet(), List.of(shop))).isEqualTo("shop is closed for maintenance");
     }
 
     @Test
@@ -112,41 +183,62 @@ class StatusSummaryTest {
 
     @Test
     void topFitsIntoAnyTerminal() {
-        Status fleet = fleet(
-                IntStream.range(0, 50)
-                        .mapToObj(i -> app("application-" + i, i, "", "unhealthy"))
-                        .toList(),
-                REFUSED);
+        List<ApplicationEntry> applications = IntStream.range(0, 50)
+                .mapToObj(i -> app("application-" + i, i, "", "unhealthy"))
+                .toList();
+        Status fleet = fleet(REFUSED);
         for (int rows : List.of(1, 5, 24, 100)) {
             for (int columns : List.of(1, 20, 80, 300)) {
                 TopTable top = new TopTable();
-                assertThat(top.lines(fleet, "", rows, columns))
+                assertThat(top.lines(fleet, applications, "", rows, columns))
                         .hasSizeLessThanOrEqualTo(Math.max(6, rows))
                         .allMatch(line -> line.length() <= columns);
                 top.press('n');
-                assertThat(top.lines(fleet, "", rows, columns)).allMatch(line -> line.length() <= columns);
+                assertThat(top.lines(fleet, applications, "", rows, columns))
+                        .allMatch(line -> line.length() <= columns);
             }
         }
     }
 
     private static List<String> names(TopTable top, ApplicationEntry... applications) {
-        return top.lines(fleet(List.of(applications)), "", 24, 80).stream()
+        return top.lines(fleet(), List.of(applications), "", 24, 80).stream()
                 .skip(3)
                 .limit(applications.length)
                 .map(line -> line.split(" ")[0])
                 .toList();
     }
 
-    private static Status fleet(List<ApplicationEntry> applications, ProblemEntry... problems) {
-        return new Status(
-                false,
-                applications,
+    private static Status fleet(Problem... problems) {
+        return status(
                 List.of(
-                        new MemberEntry("lb-a", "lb-a", "lb-a", Role.LOAD_BALANCER, "10.0.0.1:9999", "present"),
-                        new MemberEntry("lb-b", "lb-b", "lb-b", Role.LOAD_BALANCER, "10.0.0.2:9999", "present"),
-                        new MemberEntry("host", "host", "host", Role.BACKEND, "10.0.0.7:10000", "confirmed")),
-                List.of(problems),
-                List.of());
+                        new MemberStatus(
+                                "lb-a",
+                                "lb-a",
+                                "lb-a",
+                                Role.LOAD_BALANCER,
+                                AddressText.parse("10.0.0.1:9999"),
+                                MemberStatus.Condition.PRESENT,
+                                false,
+                                null),
+                        new MemberStatus(
+                                "lb-b",
+                                "lb-b",
+                                "lb-b",
+                                Role.LOAD_BALANCER,
+                                AddressText.parse("10.0.0.2:9999"),
+                                MemberStatus.Condition.PRESENT,
+                                false,
+                                null),
+                        new MemberStatus(
+                                "host",
+                                "host",
+                                "host",
+                                Role.BACKEND,
+                                AddressText.parse("10.0.0.7:10000"),
+                                MemberStatus.Condition.CONFIRMED,
+                                false,
+                                null)),
+                List.of(problems));
     }
 
     /** @param endpoints what speaks against each; empty for nothing */
@@ -179,16 +271,30 @@ class StatusSummaryTest {
         return new TrafficFigures(requests, errors, 3, 0, "", Optional.of(0.004), Optional.of(0.01), Optional.of(0.02));
     }
 
-    private static ProblemEntry problem(String application, String message, String condition) {
-        return ProblemEntry.of(TestProblems.inCondition(
-                Subject.application(application), condition, application + " is down", message));
+    private static Problem problem(String application, String message, String condition) {
+        return TestProblems.inCondition(Subject.application(application), condition, application + " is down", message);
     }
 
     @Test
     void machinesAreShownByTheirNamesUnlessThatIsAmbiguous() {
-        MemberEntry backend = new MemberEntry(
-                "a", "vps-backend-471e-4b138b3e", "vps-backend-471e", Role.BACKEND, "10.0.0.1:10000", "away");
-        MemberEntry namesake = new MemberEntry("b", "vps-0a1b2c3d", "vps", Role.BACKEND, "10.0.0.2:10000", "confirmed");
+        MemberStatus backend = new MemberStatus(
+                "a",
+                "vps-backend-471e-4b138b3e",
+                "vps-backend-471e",
+                Role.BACKEND,
+                AddressText.parse("10.0.0.1:10000"),
+                MemberStatus.Condition.AWAY,
+                false,
+                null);
+        MemberStatus namesake = new MemberStatus(
+                "b",
+                "vps-0a1b2c3d",
+                "vps",
+                Role.BACKEND,
+                AddressText.parse("10.0.0.2:10000"),
+                MemberStatus.Condition.CONFIRMED,
+                false,
+                null);
 
         assertThat(viewOf(backend).displayName(backend)).isEqualTo("vps");
         assertThat(viewOf(backend, namesake).displayName(namesake)).isEqualTo("vps-0a1b2c3d");
@@ -197,9 +303,12 @@ class StatusSummaryTest {
     @Test
     void aWarningIsNotShownAsAnOutage() {
         Problem warning = RegistryProblem.PORT_OPEN_TO_ALL.about("git", 2222, "vps");
-        Status fleet = fleet(List.of(app("git", 1, "")), ProblemEntry.of(warning));
+        ApplicationEntry git = app("git", 1, "");
+        Status fleet = fleet(warning);
 
-        assertThat(StatusSummary.sentence(fleet)).startsWith("Warning: git").doesNotContain("database");
-        assertThat(StatusSummary.state(fleet, fleet.applications().get(0))).isEqualTo("needs attention");
+        assertThat(StatusSummary.sentence(fleet, List.of(git)))
+                .startsWith("Warning: git")
+                .doesNotContain("database");
+        assertThat(StatusSummary.state(fleet, git)).isEqualTo("needs attention");
     }
 }

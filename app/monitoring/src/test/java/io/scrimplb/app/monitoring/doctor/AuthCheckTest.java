@@ -2,8 +2,8 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Application;

@@ -2,11 +2,12 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
@@ -106,7 +107,17 @@ class EndpointCheckTest {
                 "http",
                 List.of(),
                 Arrays.stream(endpoints)
-                        .map(address -> new EndpointStatus("host", address, 100, null, false))
+                        .map(address -> new EndpointStatus(
+                                "host",
+                                address,
+                                100,
+                                null,
+                                false,
+                                0,
+                                Map.of(),
+                                "",
+                                EndpointStatus.Origin.NONE,
+                                address.equals(EndpointStatus.RESPONDS) ? null : AddressText.parse(address)))
                         .toList(),
                 null);
     }

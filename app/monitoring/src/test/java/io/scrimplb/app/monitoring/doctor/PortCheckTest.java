@@ -6,10 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -197,7 +198,8 @@ class PortCheckTest {
 
     private List<Problem> check(PeerProbe view, int... ports) {
         List<ListenerStatus> listeners = Arrays.stream(ports)
-                .mapToObj(port -> new ListenerStatus(ListenPort.tcp(port), "0.0.0.0:" + port, "http", true))
+                .mapToObj(port ->
+                        new ListenerStatus(ListenPort.tcp(port), AddressText.parse("0.0.0.0:" + port), "http", true))
                 .toList();
         return new PortCheck(view, "1.0").run(listeners, cluster.getLocalPort(), new Http3Check(new TreeMap<>()));
     }

@@ -59,6 +59,7 @@ final class FailureEventsTest {
                 fleet.get(balancer).clock.millis(),
                 "blog",
                 "443",
+                443,
                 "blog.test",
                 "GET",
                 "/",

@@ -6,10 +6,11 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
@@ -245,6 +246,7 @@ final class FleetViewTest {
                 atMillis,
                 "blog",
                 "80",
+                80,
                 "blog.example.com",
                 "GET",
                 "/posts",
@@ -305,7 +307,7 @@ final class FleetViewTest {
 
     private void eject(String balancer) {
         MonitoredBalancer at = fleet.get(balancer);
-        at.reasons.put("blog " + WEB1, "refuses connections");
+        at.reasons.put("blog " + WEB1, new Reason("refuses connections", true));
         at.applications.replaceAll(application -> application.with(new UpstreamCondition(
                 application.name(),
                 0,

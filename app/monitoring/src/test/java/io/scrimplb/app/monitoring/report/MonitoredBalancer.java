@@ -4,14 +4,16 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
@@ -40,7 +42,7 @@ final class MonitoredBalancer {
     final FakeTraffic traffic = new FakeTraffic();
     final List<ApplicationStatus> applications = new ArrayList<>();
     final List<Problem> problems = new ArrayList<>();
-    final Map<String, String> reasons = new HashMap<>();
+    final Map<String, Reason> reasons = new HashMap<>();
     /** How far its clock is ahead of that of the others. */
     volatile Duration ahead = Duration.ZERO;
 
@@ -97,10 +99,10 @@ final class MonitoredBalancer {
         }
     }
 
-    AdminStatus status() {
+    Status status() {
         beforeStatus.run();
         PeerView cluster = peers.view().orElseThrow();
-        return new AdminStatus(
+        return new Status(
                 "9.9",
                 "lb",
                 Duration.ofSeconds(5),
@@ -112,15 +114,16 @@ final class MonitoredBalancer {
                                 one.name(),
                                 one.name(),
                                 Role.LOAD_BALANCER,
-                                one.name() + ":9999",
+                                AddressText.parse(one.name() + ":9999"),
                                 MemberStatus.Condition.PRESENT,
                                 one.equals(cluster.self()),
                                 null))
                         .toList(),
                 applications,
-                List.of(new ListenerStatus(ListenPort.tcp(443), "*:443", "https", true)),
+                List.of(new ListenerStatus(ListenPort.tcp(443), AddressText.parse("*:443"), "https", true)),
                 List.of(),
                 problems,
+                List.of(),
                 List.of());
     }
 

@@ -10,9 +10,9 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.api.FleetResources;
 import io.scrimplb.app.monitoring.api.HistoryResources;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
@@ -274,6 +274,7 @@ final class OverviewTest {
                 1,
                 application,
                 "80",
+                80,
                 "blog.test",
                 "GET",
                 path,

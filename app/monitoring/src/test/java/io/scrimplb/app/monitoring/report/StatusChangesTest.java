@@ -5,16 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.MemberStatus.Condition;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -39,7 +40,8 @@ final class StatusChangesTest {
         final List<CertificateStatus> certificates = new ArrayList<>();
 
         Look member(String name, Condition condition) {
-            members.add(new MemberStatus(name, name, name, Role.BACKEND, name + ":9999", condition, false, null));
+            members.add(new MemberStatus(
+                    name, name, name, Role.BACKEND, AddressText.parse(name + ":9999"), condition, false, null));
             return this;
         }
 
@@ -76,8 +78,8 @@ final class StatusChangesTest {
             return this;
         }
 
-        AdminStatus status() {
-            return new AdminStatus(
+        Status status() {
+            return new Status(
                     "1",
                     "lb",
                     Duration.ZERO,
@@ -88,6 +90,7 @@ final class StatusChangesTest {
                     List.of(),
                     certificates,
                     problems,
+                    List.of(),
                     List.of());
         }
     }
@@ -187,7 +190,7 @@ final class StatusChangesTest {
                     "t" + i,
                     "t",
                     Role.BACKEND,
-                    "t:9999",
+                    AddressText.parse("t:9999"),
                     Condition.CONFIRMED,
                     false,
                     new Claims(List.of("evil.test"), List.of())));
@@ -207,7 +210,7 @@ final class StatusChangesTest {
                 "vps-backend-471e-4b138b3e",
                 "vps-backend-471e",
                 Role.BACKEND,
-                "127.0.0.1:10000",
+                AddressText.parse("127.0.0.1:10000"),
                 MemberStatus.Condition.CONFIRMED,
                 false,
                 null);

@@ -7,7 +7,8 @@ import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.testing.TestClock;
@@ -60,7 +61,7 @@ final class UsageLedgerTest {
     }
 
     private void observe() {
-        var status = new AdminStatus(
+        var status = new Status(
                 "1",
                 "lb",
                 Duration.ZERO,
@@ -68,6 +69,7 @@ final class UsageLedgerTest {
                 1,
                 others,
                 List.copyOf(applications.values()),
+                List.of(),
                 List.of(),
                 List.of(),
                 List.of(),
@@ -155,7 +157,14 @@ final class UsageLedgerTest {
     @Test
     void aLoadBalancerThatStopsBesideAnotherLeavesThatTimeToIt() throws IOException {
         others.add(new MemberStatus(
-                "b", "b", "b", Role.LOAD_BALANCER, "b:1", MemberStatus.Condition.PRESENT, false, null));
+                "b",
+                "b",
+                "b",
+                Role.LOAD_BALANCER,
+                AddressText.parse("b:1"),
+                MemberStatus.Condition.PRESENT,
+                false,
+                null));
         offer("blog", "");
         pass(Duration.ofMinutes(10));
 

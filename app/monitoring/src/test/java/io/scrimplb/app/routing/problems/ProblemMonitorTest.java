@@ -7,10 +7,10 @@ import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.ProblemCode;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
@@ -18,6 +18,7 @@ import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
@@ -95,7 +96,7 @@ final class ProblemMonitorTest {
                 "web1-" + id,
                 "web1",
                 Role.BACKEND,
-                "192.168.1.10:10000",
+                AddressText.parse("192.168.1.10:10000"),
                 MemberStatus.Condition.CONFIRMED,
                 false,
                 claims));
@@ -154,7 +155,7 @@ final class ProblemMonitorTest {
                 "web1-lb",
                 "web1",
                 Role.LOAD_BALANCER,
-                "192.168.1.10:9999",
+                AddressText.parse("192.168.1.10:9999"),
                 MemberStatus.Condition.PRESENT,
                 true,
                 Claims.UNLIMITED));
@@ -199,7 +200,7 @@ final class ProblemMonitorTest {
                 "web1-a",
                 "web1",
                 Role.BACKEND,
-                "192.168.1.10:10000",
+                AddressText.parse("192.168.1.10:10000"),
                 MemberStatus.Condition.AWAY,
                 false,
                 Claims.UNLIMITED));
@@ -493,7 +494,7 @@ final class ProblemMonitorTest {
                 "vps-backend-471e-4b138b3e",
                 "vps-backend-471e",
                 Role.BACKEND,
-                "127.0.0.1:10000",
+                AddressText.parse("127.0.0.1:10000"),
                 MemberStatus.Condition.SUSPECTED,
                 false,
                 Claims.UNLIMITED));

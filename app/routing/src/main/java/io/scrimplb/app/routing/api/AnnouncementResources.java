@@ -14,8 +14,8 @@ import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
@@ -108,8 +108,7 @@ public final class AnnouncementResources {
             json.put("message", message);
             return json(served ? status : 202, json);
         } catch (ConfigException e) {
-            return Reply.text(
-                    422, e.problems().stream().map(ConfigProblem::toString).collect(Collectors.joining("; ")));
+            return Reply.text(422, e.problems().stream().map(Problem::toString).collect(Collectors.joining("; ")));
         }
     }
 

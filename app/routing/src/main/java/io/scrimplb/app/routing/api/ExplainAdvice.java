@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing.api;
 
 import io.scrimplb.app.core.config.TimeLimitedReader;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
 import io.scrimplb.seed.address.HostLookup;
@@ -35,10 +35,10 @@ final class ExplainAdvice {
     private static final int MAX_PROBLEMS = 5;
 
     private final TimeLimitedReader lookups = new TimeLimitedReader(LOOKUP_LIMIT, MAX_LOOKUPS);
-    private final Supplier<AdminStatus> status;
+    private final Supplier<Status> status;
     private final HostLookup lookup;
 
-    ExplainAdvice(Supplier<AdminStatus> status, HostLookup lookup) {
+    ExplainAdvice(Supplier<Status> status, HostLookup lookup) {
         this.status = status;
         this.lookup = lookup;
     }
@@ -46,7 +46,7 @@ final class ExplainAdvice {
     /** Returns hints about the request as complete sentences, each with a suggested fix. */
     List<String> about(HypotheticalRequest request, Explanation explained) {
         List<String> advice = new ArrayList<>();
-        AdminStatus now = status.get();
+        Status now = status.get();
         Optional<String> application = explained.upstream().map(Explanation.UpstreamStep::application);
         if (application.isEmpty() && explained.advice().isEmpty()) {
             similar(request.host(), now.applications()).ifPresent(advice::add);

@@ -6,7 +6,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
 import java.net.InetAddress;
@@ -32,9 +32,7 @@ public final class ExplainResource {
      * @param labels maps an endpoint's address to its display name
      */
     public ExplainResource(
-            Function<HypotheticalRequest, Explanation> proxy,
-            Supplier<AdminStatus> status,
-            UnaryOperator<String> labels) {
+            Function<HypotheticalRequest, Explanation> proxy, Supplier<Status> status, UnaryOperator<String> labels) {
         this.proxy = proxy;
         this.advice = new ExplainAdvice(status, InetAddress::getAllByName);
         this.labels = labels;

@@ -11,10 +11,10 @@ import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.CertificateEntry;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -63,12 +63,12 @@ public final class StatusJson {
     private StatusJson() {}
 
     /** Returns a writer for the status page of a process. */
-    public static AdminSources.PageWriter of(Supplier<AdminStatus> status) {
+    public static AdminSources.PageWriter of(Supplier<Status> status) {
         StatusJson json = new StatusJson();
         return out -> json.write(status.get(), out);
     }
 
-    private void write(AdminStatus status, OutputStream to) throws IOException {
+    private void write(Status status, OutputStream to) throws IOException {
         try (JsonGenerator out = json.createGenerator(to)) {
             out.useDefaultPrettyPrinter();
             out.writeStartObject();

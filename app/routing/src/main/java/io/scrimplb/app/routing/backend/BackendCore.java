@@ -19,7 +19,7 @@ import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.routing.local.DirectoryServers;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
@@ -148,7 +148,7 @@ public final class BackendCore {
     }
 
     /** Returns the backend's status. Available after the features have started. */
-    public AdminStatus status() {
+    public Status status() {
         return status.adminStatus(cluster.joined().view(), context.problems());
     }
 

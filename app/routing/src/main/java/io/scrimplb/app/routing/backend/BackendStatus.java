@@ -3,16 +3,15 @@ package io.scrimplb.app.routing.backend;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterProblems;
 import io.scrimplb.app.core.cluster.RefusalReports;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.MemberStatus.Condition;
-import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.membership.AddressText;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
@@ -78,8 +77,8 @@ final class BackendStatus implements MembershipEvents {
         refusals.reported(loadBalancer, problems);
     }
 
-    AdminStatus adminStatus(ClusterView view, List<Problem> others) {
-        return new AdminStatus(
+    Status adminStatus(ClusterView view, List<Problem> others) {
+        return new Status(
                 Version.current(),
                 "backend",
                 Duration.between(start, Instant.now()),
@@ -96,6 +95,7 @@ final class BackendStatus implements MembershipEvents {
                                 ClusterIdentity.displayName(view.self().name())))
                         .sorted(Problem.ORDER)
                         .toList(),
+                List.of(),
                 List.of());
     }
 
@@ -118,7 +118,7 @@ final class BackendStatus implements MembershipEvents {
                     member.name(),
                     member.name(),
                     member.role(),
-                    AddressText.of(member.address()),
+                    member.address(),
                     condition,
                     self,
                     claims(member, self)));

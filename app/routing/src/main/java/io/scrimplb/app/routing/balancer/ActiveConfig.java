@@ -14,13 +14,12 @@ import io.scrimplb.app.core.config.UnreadableDefinitions;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.model.application.Effects;
-import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.StaticBackends;
 import io.scrimplb.app.routing.control.ChangeEffects;
@@ -248,7 +247,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     void use(Configuration next) {
         SharedConfigReader.Result read = read(next);
         List<Problem> problems = new ArrayList<>();
-        for (ConfigProblem problem : read.problems()) {
+        for (Problem problem : read.problems()) {
             problems.add(CoreProblem.SHARED_CONFIGURATION_INVALID.of(problem));
         }
         SharedConfig before = documents.config();
@@ -326,7 +325,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             Configuration current, Configuration candidate, RegistryStatus known) {
         SharedConfigReader.Result changed = read(SharedConfigReader.Result.EMPTY, current, candidate);
         return Stream.concat(
-                        changed.problems().stream().map(ConfigProblem::toString),
+                        changed.problems().stream().map(Problem::toString),
                         ChangeEffects.misfits(changed.config(), known).stream())
                 .toList();
     }

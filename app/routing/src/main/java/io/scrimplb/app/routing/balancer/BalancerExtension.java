@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.store.Configuration;
-import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;

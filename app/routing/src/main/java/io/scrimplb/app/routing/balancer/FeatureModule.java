@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.routing.backend.BackendCore;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;

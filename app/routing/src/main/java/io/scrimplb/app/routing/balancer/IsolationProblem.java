@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.cluster.ClusterProblems;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.ClusterProblem;
 import java.time.Clock;

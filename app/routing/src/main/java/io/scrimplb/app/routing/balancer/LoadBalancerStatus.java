@@ -4,9 +4,9 @@ import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
@@ -15,7 +15,7 @@ import io.scrimplb.app.routing.problems.ProblemMonitor;
 import io.scrimplb.app.routing.problems.ReportedProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
@@ -92,7 +92,7 @@ public final class LoadBalancerStatus implements Feature {
     }
 
     /** Returns the current status. Synchronized so that the problem list never reverts to an earlier state. */
-    public synchronized AdminStatus now() {
+    public synchronized Status now() {
         ControlStatus routed = control.status();
         Map<String, UpstreamCondition> conditions = new HashMap<>();
         proxy.traffic().conditions().forEach(condition -> conditions.put(condition.application(), condition));
@@ -114,7 +114,7 @@ public final class LoadBalancerStatus implements Feature {
                         absent.get()),
                 Instant.now());
         problemsHash = judged.problems().hashCode();
-        return new AdminStatus(
+        return new Status(
                 Version.current(),
                 "lb",
                 Duration.ofNanos(System.nanoTime() - startNanos),
@@ -125,7 +125,8 @@ public final class LoadBalancerStatus implements Feature {
                 withHttp3(routed.listeners()),
                 served,
                 judged.problems(),
-                routed.registry().leases());
+                routed.registry().leases(),
+                List.of());
     }
 
     /**

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.condition;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;

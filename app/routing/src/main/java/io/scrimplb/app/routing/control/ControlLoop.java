@@ -447,8 +447,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         for (ListenerSpec listenerSpec : output.listens() ? spec.listeners() : List.<ListenerSpec>of()) {
             listeners.add(new ListenerStatus(
                     ListenPort.of(listenerSpec),
-                    listenerSpec.address().getAddress().getHostAddress() + ":"
-                            + listenerSpec.address().getPort(),
+                    listenerSpec.address(),
                     protocol(listenerSpec),
                     !unbound.contains(listenerSpec.name())));
         }

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.control;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import java.util.List;
 

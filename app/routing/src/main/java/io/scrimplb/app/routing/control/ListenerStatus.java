@@ -1,6 +1,8 @@
 package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.membership.AddressText;
+import java.net.InetSocketAddress;
 
 /**
  * A listener as the status shows it.
@@ -8,7 +10,7 @@ import io.scrimplb.app.routing.registry.ListenPort;
  * @param protocol {@code http}, {@code https}, {@code http3}, {@code redirect} (to https), {@code tcp} or {@code udp}
  * @param bound whether it is open
  */
-public record ListenerStatus(ListenPort port, String address, String protocol, boolean bound) {
+public record ListenerStatus(ListenPort port, InetSocketAddress address, String protocol, boolean bound) {
     /**
      * The protocol shown for the UDP port that accompanies an HTTPS listener. In metrics, the traffic on that port is
      * counted under the HTTPS listener.
@@ -24,6 +26,6 @@ public record ListenerStatus(ListenPort port, String address, String protocol, b
     public record Entry(String name, String address, String protocol, boolean bound) {}
 
     public Entry toEntry() {
-        return new Entry(name(), address, protocol, bound);
+        return new Entry(name(), AddressText.host(address) + ":" + address.getPort(), protocol, bound);
     }
 }

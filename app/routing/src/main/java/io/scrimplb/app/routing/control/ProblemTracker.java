@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.core.cluster.ClusterProblems;
 import io.scrimplb.app.core.process.LogLimiter;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.proxy.spec.SpecProblem;

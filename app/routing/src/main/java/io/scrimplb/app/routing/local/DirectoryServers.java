@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.local;
 
 import io.netty.channel.Channel;
 import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.server.LocalServer;
 import java.nio.file.Path;

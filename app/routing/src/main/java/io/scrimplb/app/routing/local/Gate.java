@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.local;
 
 import io.netty.channel.Channel;
 import io.scrimplb.app.core.process.LogLimiter;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.local;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.HashMap;

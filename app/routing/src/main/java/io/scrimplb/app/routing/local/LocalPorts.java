@@ -5,7 +5,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.local.LocalApplications.Served;
 import io.scrimplb.app.routing.local.server.LocalServer;
 import io.scrimplb.membership.Application;

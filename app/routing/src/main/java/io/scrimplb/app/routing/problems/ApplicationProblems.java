@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.problems;
 
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
 import io.scrimplb.app.routing.registry.ApplicationStatus;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.problems;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
@@ -11,6 +11,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -190,8 +191,8 @@ final class EndpointFindings {
 
     /** Returns the endpoint's port, or 0 if it has none. */
     private static int port(EndpointStatus endpoint) {
-        int colon = endpoint.address().lastIndexOf(':');
-        return colon < 0 ? 0 : Integer.parseInt(endpoint.address().substring(colon + 1));
+        InetSocketAddress address = endpoint.socketAddress();
+        return address == null ? 0 : address.getPort();
     }
 
     /** Returns a member's remaining problems, which {@link #judge} has not matched to any application. */

@@ -4,9 +4,9 @@ import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.PortWatch;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
@@ -14,11 +14,11 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.AdminState;
-import io.scrimplb.seed.Seed;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -98,10 +98,9 @@ public final class ProblemMonitor {
         this.labels = labels;
     }
 
-    private record Watched(String address, boolean udp) {
+    private record Watched(InetSocketAddress address, boolean udp) {
         PortWatch.Place place() {
-            Seed parsed = Seed.parse(address, Seed.DEFAULT_PORT);
-            return new PortWatch.Place(List.of(new InetSocketAddress(parsed.address(), parsed.port())), udp);
+            return new PortWatch.Place(List.of(address), udp);
         }
     }
 
@@ -265,15 +264,10 @@ public final class ProblemMonitor {
                 || (ofMember && socket.getAddress().isLoopbackAddress())) {
             return Optional.empty();
         }
-        Watched port = new Watched(address, application.isUdp());
+        Watched port = new Watched(socket, application.isUdp());
         (ofMember ? tried : watched).add(port);
         return Optional.ofNullable((ofMember ? ways : unattended).silent().get(port))
-                .map(silence -> EndpointProblems.cause(
-                        application.name(),
-                        address,
-                        silence,
-                        port.place().addresses().get(0),
-                        false));
+                .map(silence -> EndpointProblems.cause(application.name(), address, silence, socket, false));
     }
 
     private void ofMembers(
@@ -288,8 +282,8 @@ public final class ProblemMonitor {
                         tenant,
                         backend
                                 ? RoutingProblem.BACKEND_NOT_RESPONDING.about(
-                                        name, ReportedProblems.displayName(member), member.address())
-                                : RoutingProblem.BALANCER_NOT_RESPONDING.about(name, member.address()));
+                                        name, ReportedProblems.displayName(member), AddressText.of(member.address()))
+                                : RoutingProblem.BALANCER_NOT_RESPONDING.about(name, AddressText.of(member.address())));
             }
             if (backend) {
                 boolean here = tenant.isEmpty() && member.host().equals(ownMachine);

@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.problems;
 
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.ProblemCode;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.MemberStatus;

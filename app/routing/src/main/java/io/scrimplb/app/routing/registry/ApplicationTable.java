@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.process.Difference;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.Claims;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.ClosedPath.Place;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;

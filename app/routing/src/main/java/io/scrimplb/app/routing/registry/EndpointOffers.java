@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.AdminState;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
@@ -229,7 +228,7 @@ record MemberSource(
                 // Show a load balancer that has left the cluster as a backend. It is still listed only because of the
                 // applications that it hosts.
                 absence == null ? member.role() : Role.BACKEND,
-                AddressText.of(member.address()),
+                member.address(),
                 condition(),
                 self,
                 claims());

@@ -1,7 +1,12 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +24,7 @@ public record MemberStatus(
         String handle,
         String host,
         Role role,
-        String address,
+        InetSocketAddress address,
         Condition condition,
         boolean self,
         @Nullable Claims claims) {
@@ -47,5 +52,27 @@ public record MemberStatus(
         public String label() {
             return label;
         }
+    }
+
+    /**
+     * Returns the backend that runs on this load balancer's machine, so that the two can be shown as one entry. Returns
+     * empty if the machine runs any additional member, or if the backend is absent or not working normally.
+     */
+    public Optional<MemberStatus> backendBeside(List<MemberStatus> members) {
+        if (role != Role.LOAD_BALANCER) {
+            return Optional.empty();
+        }
+        List<MemberStatus> others = members.stream()
+                .filter(other -> !other.equals(this) && ClusterIdentity.isNamedAfter(other.host, host))
+                .toList();
+        if (others.size() != 1) {
+            return Optional.empty();
+        }
+        // Compare the IP addresses too, because two different machines may have the same name.
+        return Optional.of(others.get(0))
+                .filter(other -> other.role == Role.BACKEND
+                        && other.condition == Condition.CONFIRMED
+                        && (AddressText.host(other.address).equals(AddressText.host(address))
+                                || AddressText.host(other.address).equals("127.0.0.1")));
     }
 }

@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.VersionRange;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;

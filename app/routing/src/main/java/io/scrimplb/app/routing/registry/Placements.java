@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Inquiry;

@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.SharedConfig;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.spec.AllowSpec;

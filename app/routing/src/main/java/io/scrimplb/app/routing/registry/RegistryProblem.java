@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.registry;
 
-import static io.scrimplb.app.core.process.ProblemCode.error;
-import static io.scrimplb.app.core.process.ProblemCode.warning;
+import static io.scrimplb.app.model.problem.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.ProblemCode;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.Subject;
 import java.util.List;
 import java.util.stream.Stream;
 

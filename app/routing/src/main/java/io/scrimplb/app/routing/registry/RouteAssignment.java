@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.RegistryProblem.Obstacle;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.PassthroughSpec;

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CertificateSpec;

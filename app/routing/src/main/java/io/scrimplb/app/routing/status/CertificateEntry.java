@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.status;
 
 import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.status;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.ProblemCode;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.Subject;
 import java.time.Instant;
 import java.util.List;
 
@@ -61,10 +61,6 @@ public record ProblemEntry(
 
     public boolean isError() {
         return severity == Problem.Severity.ERROR;
-    }
-
-    public String sentence() {
-        return Problem.sentence(summary, message, hint);
     }
 
     /** Converts this entry to a problem, keeping the texts rendered by the reporting process. */

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.tunnel;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;

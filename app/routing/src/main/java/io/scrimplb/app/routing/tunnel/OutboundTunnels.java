@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.tunnel;
 
 import io.scrimplb.app.core.admin.AdminPorts;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.tunnel;
 
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.tunnel.PathChoice.Answer;
 import io.scrimplb.membership.Announcement;

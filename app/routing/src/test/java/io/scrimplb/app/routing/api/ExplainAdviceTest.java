@@ -2,12 +2,12 @@ package io.scrimplb.app.routing.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.Explanation.Fate;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
@@ -25,7 +25,7 @@ final class ExplainAdviceTest {
     private static final HostLookup EXISTS = host -> new InetAddress[] {InetAddress.getLoopbackAddress()};
 
     private static List<String> advice(String url, HostLookup lookup, Problem... problems) {
-        AdminStatus status = new AdminStatus(
+        Status status = new Status(
                 "1",
                 "lb",
                 Duration.ZERO,
@@ -38,6 +38,7 @@ final class ExplainAdviceTest {
                 List.of(),
                 List.of(),
                 List.of(problems),
+                List.of(),
                 List.of());
         HypotheticalRequest request = HypotheticalRequest.of(url, "GET", List.of(), InetAddress.getLoopbackAddress());
         Explanation unknown = new Explanation(

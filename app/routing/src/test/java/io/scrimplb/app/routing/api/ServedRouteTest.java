@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.TestRoutes;
+import io.scrimplb.membership.AddressText;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ServedRouteTest {
     private static final List<ListenerStatus> LISTENERS = List.of(
-            new ListenerStatus(ListenPort.tcp(80), "0.0.0.0:80", "http", true),
-            new ListenerStatus(ListenPort.tcp(443), "0.0.0.0:443", "https", true),
-            new ListenerStatus(ListenPort.tcp(8080), "0.0.0.0:8080", "http", false),
-            new ListenerStatus(ListenPort.tcp(5432), "0.0.0.0:5432", "tcp", true));
+            new ListenerStatus(ListenPort.tcp(80), AddressText.parse("0.0.0.0:80"), "http", true),
+            new ListenerStatus(ListenPort.tcp(443), AddressText.parse("0.0.0.0:443"), "https", true),
+            new ListenerStatus(ListenPort.tcp(8080), AddressText.parse("0.0.0.0:8080"), "http", false),
+            new ListenerStatus(ListenPort.tcp(5432), AddressText.parse("0.0.0.0:5432"), "tcp", true));
 
     @Test
     void routesAreShownAsClientsUseThem() {

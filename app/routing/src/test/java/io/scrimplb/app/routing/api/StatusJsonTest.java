@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
@@ -15,7 +15,8 @@ import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class StatusJsonTest {
-    private static final AdminStatus STATUS = new AdminStatus(
+    private static final Status STATUS = new Status(
             "1.2.3",
             "lb",
             Duration.ofMillis(1500),
@@ -66,7 +67,7 @@ class StatusJsonTest {
                             ""),
                     new ApplicationStatus(
                             "shop", null, List.of(), List.of(), Instant.EPOCH, 0, RolloutStatus.NONE, "")),
-            List.of(new ListenerStatus(ListenPort.tcp(80), "0.0.0.0:80", "http", true)),
+            List.of(new ListenerStatus(ListenPort.tcp(80), AddressText.parse("0.0.0.0:80"), "http", true)),
             List.of(
                     new CertificateStatus(
                             "/etc/ssl/chain.pem",
@@ -85,10 +86,12 @@ class StatusJsonTest {
                             TestProblems.of("certificate", "does not resolve"),
                             null)),
             List.of(TestProblems.of(Subject.application("x"), "y \"z\"\n", Instant.EPOCH)),
+            List.of(),
             List.of());
 
     private static MemberStatus member(String id, MemberStatus.Condition condition, @Nullable Claims claims) {
-        return new MemberStatus(id, "web-" + id, "web", Role.BACKEND, "10.0.0.2:9999", condition, false, claims);
+        return new MemberStatus(
+                id, "web-" + id, "web", Role.BACKEND, AddressText.parse("10.0.0.2:9999"), condition, false, claims);
     }
 
     private static JsonNode written() throws IOException {

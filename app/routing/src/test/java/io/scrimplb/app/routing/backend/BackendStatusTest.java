@@ -3,9 +3,9 @@ package io.scrimplb.app.routing.backend;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterProblem;
@@ -26,7 +26,7 @@ class BackendStatusTest {
     void theStatusShowsWhatTheBackendAndTheLoadBalancersMayOffer() {
         BackendStatus status = new BackendStatus(() -> Announcement.NONE, true, LIMITS);
 
-        AdminStatus shown = status.adminStatus(
+        Status shown = status.adminStatus(
                 seeing(SELF, member("lb", Role.LOAD_BALANCER), member("other", Role.BACKEND)), List.of());
 
         assertThat(shown.secured()).isTrue();

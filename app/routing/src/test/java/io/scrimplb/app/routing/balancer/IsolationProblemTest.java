@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.balancer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.testing.TestClock;
 import java.time.Instant;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.ListenPort;
@@ -15,6 +15,7 @@ import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
@@ -140,7 +141,8 @@ class ControlLoopTest {
         assertThat(applied).hasSize(1);
         assertThat(loop.status().revision()).isEqualTo(1);
         assertThat(loop.status().listeners())
-                .containsExactly(new ListenerStatus(ListenPort.tcp(8080), "127.0.0.1:8080", "http", true));
+                .containsExactly(
+                        new ListenerStatus(ListenPort.tcp(8080), AddressText.parse("127.0.0.1:8080"), "http", true));
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.app.routing.rollout.RolloutMessage;
 import io.scrimplb.app.routing.rollout.Rollouts;

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.spec.HttpListenerSpec;

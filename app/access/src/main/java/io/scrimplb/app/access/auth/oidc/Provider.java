@@ -1,10 +1,10 @@
 package io.scrimplb.app.access.auth.oidc;
 
 import io.scrimplb.app.access.catalogue.AccessProblem;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.http.MessageExcerpt;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.seed.io.Backoff;

@@ -23,7 +23,7 @@ import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.SocketApi;

@@ -20,6 +20,22 @@ public final class Program {
 
     private static final int MAX_QUOTED_CHARACTERS = 500;
 
+    /** Thrown if a program exits with a status other than 0. */
+    public static final class ExitException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final int status;
+
+        private ExitException(String message, int status) {
+            super(message);
+            this.status = status;
+        }
+
+        public int status() {
+            return status;
+        }
+    }
+
     private final String call;
     private final Process process;
     private final StringBuffer captured = new StringBuffer();
@@ -91,13 +107,14 @@ public final class Program {
         if (ended && process.exitValue() == 0) {
             return output;
         }
-        throw new IOException("'" + call + "' "
+        String message = "'" + call + "' "
                 + (ended
                         ? "exited with status " + process.exitValue()
                         : "did not finish within " + limit.toSeconds() + " s")
                 + (output.isEmpty()
                         ? ""
-                        : ": " + output.substring(0, Math.min(output.length(), MAX_QUOTED_CHARACTERS))));
+                        : ": " + output.substring(0, Math.min(output.length(), MAX_QUOTED_CHARACTERS)));
+        throw ended ? new ExitException(message, process.exitValue()) : new IOException(message);
     }
 
     /**

@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.process.state;
 
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -211,7 +211,8 @@ public final class AccessControl implements Feature, ApiTokens {
         ClusterView view = cluster.get().view();
         return Stream.concat(Stream.of(view.self()), view.members().stream())
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .map(member -> Seed.parse(AddressText.of(member.address()), Seed.DEFAULT_PORT))
+                .map(member -> new Seed(
+                        AddressText.host(member.address()), member.address().getPort(), null))
                 .distinct()
                 .toList();
     }

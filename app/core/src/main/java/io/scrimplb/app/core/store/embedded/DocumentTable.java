@@ -2,7 +2,6 @@ package io.scrimplb.app.core.store.embedded;
 
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.Document;
@@ -11,6 +10,7 @@ import io.scrimplb.app.core.store.Edit;
 import io.scrimplb.app.core.store.Provenance;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.time.Instant;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.problem.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.scrimplb.app.core.store.credentials;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Claims;
 import java.time.Duration;
 import java.time.Instant;

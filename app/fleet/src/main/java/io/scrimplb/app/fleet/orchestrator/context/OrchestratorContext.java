@@ -3,8 +3,8 @@ package io.scrimplb.app.fleet.orchestrator.context;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.routing.condition.MemberConditions;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;
@@ -26,7 +26,7 @@ public record OrchestratorContext(
         Peers peers,
         Roster roster,
         Supplier<Membership> cluster,
-        Supplier<AdminStatus> status,
+        Supplier<Status> status,
         MemberConditions conditions,
         BiConsumer<String, Duration> leaveOutOfDns,
         BiConsumer<Set<String>, Set<String>> divideChecks,

@@ -2,8 +2,8 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;

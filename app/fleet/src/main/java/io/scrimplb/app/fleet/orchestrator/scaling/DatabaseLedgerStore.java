@@ -1,11 +1,11 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.Migrations;
 import io.scrimplb.app.fleet.database.ReconnectingConnection;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonBindingException;
 import java.sql.Connection;

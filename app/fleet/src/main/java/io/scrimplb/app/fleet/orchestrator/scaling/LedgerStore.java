@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import java.util.Optional;
 
 /**

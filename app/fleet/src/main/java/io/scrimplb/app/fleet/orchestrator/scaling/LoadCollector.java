@@ -4,7 +4,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.registry.EndpointStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -102,7 +102,7 @@ final class LoadCollector {
         if (applications.isEmpty()) {
             return;
         }
-        AdminStatus status = context.status().get();
+        Status status = context.status().get();
         Map<String, String> ids = new HashMap<>();
         status.members().forEach(member -> ids.put(member.handle(), member.id()));
         Map<String, Map<String, Boolean>> found = new HashMap<>();

@@ -2,8 +2,6 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
@@ -11,6 +9,8 @@ import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.ClusterEvent.Severity;
 import io.scrimplb.membership.ClusterView;

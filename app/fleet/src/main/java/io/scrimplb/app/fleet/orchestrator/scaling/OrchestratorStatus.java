@@ -1,11 +1,11 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.seed.io.JsonBinding;

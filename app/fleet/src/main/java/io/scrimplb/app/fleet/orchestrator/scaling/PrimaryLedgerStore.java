@@ -1,9 +1,9 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorRoles.Rank;
+import io.scrimplb.app.model.problem.Problem;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.LongSupplier;

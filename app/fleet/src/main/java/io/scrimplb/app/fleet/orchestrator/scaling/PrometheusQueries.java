@@ -2,8 +2,8 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.dnsprovider.JsonApi;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.model.problem.Problem;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;

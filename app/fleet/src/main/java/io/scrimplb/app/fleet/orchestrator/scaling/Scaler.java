@@ -1,12 +1,12 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Timing;
 import io.scrimplb.app.fleet.orchestrator.actuator.MachineOrder;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.ClusterEvent.Severity;
 import io.scrimplb.membership.Member;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.seed.io.JsonBinding.SkipInvalid;
 import java.util.Comparator;
 import java.util.List;
@@ -32,7 +32,7 @@ record ServedName(String host, int port) {
     private static final Pattern HOST = Pattern.compile("(?![0-9.]+$)(?:\\*\\.)?" + LABEL + "(?:\\." + LABEL + ")*");
 
     /** Returns the names served on open HTTPS ports, in alphabetical order and limited to {@code MAX_NAMES}. */
-    static List<ServedName> of(AdminStatus status) {
+    static List<ServedName> of(Status status) {
         Set<String> ports = status.listeners().stream()
                 .filter(listener -> listener.bound() && listener.protocol().equals("https"))
                 .map(ListenerStatus::name)

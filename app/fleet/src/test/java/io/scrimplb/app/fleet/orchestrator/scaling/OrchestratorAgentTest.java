@@ -6,7 +6,7 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.condition.MemberConditions;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
@@ -36,7 +36,7 @@ class OrchestratorAgentTest {
                     peers,
                     Rosters.of(peers),
                     () -> onlyView,
-                    () -> Optional.<AdminStatus>empty().orElseThrow(),
+                    () -> Optional.<Status>empty().orElseThrow(),
                     new MemberConditions(proxy.members(), (id, progress) -> {}),
                     (id, time) -> {},
                     (orchestrators, workers) -> {},

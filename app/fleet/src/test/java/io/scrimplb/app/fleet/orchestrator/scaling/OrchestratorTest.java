@@ -12,7 +12,7 @@ import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.condition.MemberConditions;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
@@ -70,7 +70,7 @@ class OrchestratorTest {
                     new Peers(),
                     Rosters.of(new Peers()),
                     () -> cluster,
-                    () -> Optional.<AdminStatus>empty().orElseThrow(),
+                    () -> Optional.<Status>empty().orElseThrow(),
                     new MemberConditions(proxy.members(), (id, progress) -> {}),
                     (id, time) -> {},
                     (orchestrators, workers) -> divisions.add(workers),

@@ -23,6 +23,7 @@ paths:
                         joined-by: {enum: [invitation, token, secret, its lb, ""]}
                         state: {enum: [up, old-secret, away]}
                         address: {type: string, description: Address of the machine's cluster port. Absent if the machine is away}
+                        ip-address: {type: string, description: The address without the port}
                         member: {type: string, description: Its name in the status while it is present}
                         label: {type: string, description: "The name that the console shows"}
                         shown-with: {type: string, description: "For a backend on the machine of a load balancer, the `member` of that load balancer"}

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.local.server;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import java.nio.file.Files;
 import java.nio.file.Path;

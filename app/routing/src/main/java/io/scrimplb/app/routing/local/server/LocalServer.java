@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.local.server;
 
 import io.netty.channel.Channel;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import java.util.Optional;
 
 /**

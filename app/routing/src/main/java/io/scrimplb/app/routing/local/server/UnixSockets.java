@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.local.server;
 
 import io.netty.channel.EventLoop;
 import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;

@@ -1,6 +1,6 @@
-package io.scrimplb.app.core.process;
+package io.scrimplb.app.model.problem;
 
-import io.scrimplb.app.core.process.Problem.Severity;
+import io.scrimplb.app.model.problem.Problem.Severity;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -109,7 +109,7 @@ public interface ProblemCode {
     }
 
     /**
-     * Creates a problem about the named subject. The problem has no timestamp yet; the {@link Problems} class records
+     * Creates a problem about the named subject. The problem has no timestamp yet; the {@code Problems} class records
      * when it is first seen.
      */
     default Problem about(String subjectName, Object... arguments) {
@@ -123,6 +123,16 @@ public interface ProblemCode {
             values.put(parameters.get(i), String.valueOf(arguments[i]));
         }
         Subject subject = new Subject(definition.kind(), subjectName);
-        return new Problem(this, definition.severity(), subject, values, Problem.UNDATED, List.of(), "", "", "");
+        return new Problem(
+                this,
+                definition.severity(),
+                subject,
+                values,
+                Problem.UNDATED,
+                List.of(),
+                "",
+                "",
+                "",
+                ValueOrigin.DEFAULT);
     }
 }

@@ -1,4 +1,4 @@
-package io.scrimplb.app.model.schema;
+package io.scrimplb.app.model.problem;
 
 import io.scrimplb.seed.io.VisibleCharacters;
 

@@ -1,4 +1,4 @@
-package io.scrimplb.app.core.process;
+package io.scrimplb.app.model.problem;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,6 +22,7 @@ import java.util.function.UnaryOperator;
  * @param endpoint the endpoint that is at fault, or empty
  * @param reporter if only one other member can observe the problem, that member's handle. Empty if this process
  *     observes the problem itself
+ * @param origin where the faulty setting was written; {@link ValueOrigin#DEFAULT} for all other problems
  */
 public record Problem(
         ProblemCode code,
@@ -32,7 +33,8 @@ public record Problem(
         List<Problem> causes,
         String key,
         String endpoint,
-        String reporter) {
+        String reporter,
+        ValueOrigin origin) {
 
     /** The condition of an application that cannot serve any requests. */
     public static final String DOWN = "down";
@@ -66,7 +68,7 @@ public record Problem(
      */
     public static final String CLOSED = "closed";
 
-    /** The value of {@link #since} until the problem is added to {@link Problems}. */
+    /** The value of {@link #since} until the problem is added to {@code Problems}. */
     public static final Instant UNDATED = Instant.MIN;
 
     /** Sorts errors before warnings, and older problems first. */
@@ -104,15 +106,15 @@ public record Problem(
     }
 
     public Problem withSeverity(Severity newSeverity) {
-        return new Problem(code, newSeverity, subject, arguments, since, causes, key, endpoint, reporter);
+        return new Problem(code, newSeverity, subject, arguments, since, causes, key, endpoint, reporter, origin);
     }
 
     public Problem withSubject(Subject newSubject) {
-        return new Problem(code, severity, newSubject, arguments, since, causes, key, endpoint, reporter);
+        return new Problem(code, severity, newSubject, arguments, since, causes, key, endpoint, reporter, origin);
     }
 
     public Problem withSince(Instant firstSeen) {
-        return new Problem(code, severity, subject, arguments, firstSeen, causes, key, endpoint, reporter);
+        return new Problem(code, severity, subject, arguments, firstSeen, causes, key, endpoint, reporter, origin);
     }
 
     /** Returns a copy with a further cause, which is shown before the others. */
@@ -123,11 +125,11 @@ public record Problem(
     }
 
     public Problem withCauses(List<Problem> newCauses) {
-        return new Problem(code, severity, subject, arguments, since, newCauses, key, endpoint, reporter);
+        return new Problem(code, severity, subject, arguments, since, newCauses, key, endpoint, reporter, origin);
     }
 
     public Problem withKey(String newKey) {
-        return new Problem(code, severity, subject, arguments, since, causes, newKey, endpoint, reporter);
+        return new Problem(code, severity, subject, arguments, since, causes, newKey, endpoint, reporter, origin);
     }
 
     /**
@@ -142,11 +144,15 @@ public record Problem(
     }
 
     public Problem withEndpoint(String address) {
-        return new Problem(code, severity, subject, arguments, since, causes, key, address, reporter);
+        return new Problem(code, severity, subject, arguments, since, causes, key, address, reporter, origin);
+    }
+
+    Problem withOrigin(ValueOrigin newOrigin) {
+        return new Problem(code, severity, subject, arguments, since, causes, key, endpoint, reporter, newOrigin);
     }
 
     public Problem withReporter(String handle) {
-        return new Problem(code, severity, subject, arguments, since, causes, key, endpoint, handle);
+        return new Problem(code, severity, subject, arguments, since, causes, key, endpoint, handle, origin);
     }
 
     /**
@@ -170,13 +176,13 @@ public record Problem(
         values.replaceAll((parameter, value) -> replacement.apply(value));
         List<Problem> replaced =
                 causes.stream().map(cause -> cause.withArguments(replacement)).toList();
-        return new Problem(code, severity, subject, values, since, replaced, key, endpoint, reporter);
+        return new Problem(code, severity, subject, values, since, replaced, key, endpoint, reporter, origin);
     }
 
     public Problem withArgument(String parameter, String value) {
         Map<String, String> values = new HashMap<>(arguments);
         values.put(parameter, value);
-        return new Problem(code, severity, subject, values, since, causes, key, endpoint, reporter);
+        return new Problem(code, severity, subject, values, since, causes, key, endpoint, reporter, origin);
     }
 
     /**

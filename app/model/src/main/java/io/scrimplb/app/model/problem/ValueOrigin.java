@@ -1,4 +1,4 @@
-package io.scrimplb.app.model.schema;
+package io.scrimplb.app.model.problem;
 
 /** The source of a configuration value. {@link Object#toString} describes the source for users. */
 public sealed interface ValueOrigin {

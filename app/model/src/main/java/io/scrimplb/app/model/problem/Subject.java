@@ -1,4 +1,4 @@
-package io.scrimplb.app.core.process;
+package io.scrimplb.app.model.problem;
 
 /**
  * The object that a problem is about.

@@ -1,0 +1,97 @@
+package io.scrimplb.app.routing.status;
+
+import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.LeaseStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.Role;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The status of a process and its cluster, as returned by {@code /api/v1/status}. A backend reports no listeners and
+ * only the applications that it announces.
+ *
+ * <p>The API, the console, alerts and commands all use this record. A command fills in only the lists of members,
+ * problems and unanswered load balancers, because it takes the applications from the traffic report.
+ *
+ * @param version the program version
+ * @param role {@code lb} or {@code backend}
+ * @param uptime the time since the process started
+ * @param secured whether members must authenticate with a secret or a token
+ * @param revision the revision of the current routing table; 0 on a backend
+ * @param unanswered the load balancers that were asked for their status but did not respond
+ */
+public record Status(
+        String version,
+        String role,
+        Duration uptime,
+        boolean secured,
+        long revision,
+        List<MemberStatus> members,
+        List<ApplicationStatus> applications,
+        List<ListenerStatus> listeners,
+        List<CertificateStatus> certificates,
+        List<Problem> problems,
+        List<LeaseStatus> leases,
+        List<String> unanswered) {
+    public Status {
+        members = List.copyOf(members);
+        applications = List.copyOf(applications);
+        listeners = List.copyOf(listeners);
+        certificates = List.copyOf(certificates);
+        problems = List.copyOf(problems);
+        leases = List.copyOf(leases);
+        unanswered = List.copyOf(unanswered);
+    }
+
+    public boolean isBackend() {
+        return role.equals("backend");
+    }
+
+    /**
+     * Returns the backend that runs on the same machine as a load balancer; see {@link MemberStatus#backendBeside}.
+     * Always empty if this status comes from a backend, because such a status lists each process separately.
+     */
+    public Optional<MemberStatus> backendBeside(MemberStatus loadBalancer) {
+        return isBackend() ? Optional.empty() : loadBalancer.backendBeside(members);
+    }
+
+    /**
+     * Returns the members to list as machines. A backend is omitted if it is {@linkplain #backendBeside shown together
+     * with a load balancer}.
+     */
+    public List<MemberStatus> machines() {
+        List<MemberStatus> machines = new ArrayList<>(members);
+        members.stream()
+                .filter(member -> member.role() == Role.LOAD_BALANCER)
+                .forEach(loadBalancer -> backendBeside(loadBalancer).ifPresent(machines::remove));
+        return machines;
+    }
+
+    /**
+     * Returns the name to display for a member, which is normally its machine's name. If another member has the same
+     * role and machine name, returns the member's unique name instead.
+     */
+    public String displayName(MemberStatus member) {
+        String host = ClusterIdentity.displayName(member.host());
+        boolean ambiguous = members.stream()
+                .anyMatch(other -> !other.id().equals(member.id())
+                        && other.role() == member.role()
+                        && ClusterIdentity.displayName(other.host()).equals(host));
+        return ambiguous ? member.handle() : host;
+    }
+
+    public List<Problem> problemsOf(String application) {
+        Subject subject = Subject.application(application);
+        return problems.stream()
+                .filter(problem -> problem.subject().equals(subject))
+                .toList();
+    }
+}
