@@ -2,12 +2,14 @@ package io.scrimplb.app.access.abuse;
 
 import io.scrimplb.proxy.balance.SplitMix;
 import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 
 /**
  * Records whether a network is banned, and until when. If a network is banned several times, the ban that ends last
@@ -15,19 +17,18 @@ import java.util.stream.IntStream;
  * {@link io.scrimplb.app.core.peers.HybridClock}.
  *
  * @param automatic whether the ban was caused by failed logins. A network can have both an automatic and a manual ban
- * @param stampMillis the time of the latest ban or unban
- * @param untilSeconds when the ban expires; 0 for an unban
+ * @param terms the bans issued since the latest unban, oldest first. Each ends earlier than its predecessor. A later, shorter ban is
+ * kept because an unban that has not arrived yet may cancel only the older one
  * @param keepSeconds when this record may be discarded. An unban is kept at least as long as the ban it cancelled, or
  *     an outdated load balancer could bring that ban back
  * @param liftedMillis the time of the latest unban; 0 if none is known
  */
-public record Ban(
-        Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds, long liftedMillis) {
+public record Ban(Network network, boolean automatic, List<Term> terms, long keepSeconds, long liftedMillis) {
     /** The expiry time of a permanent ban, which is the largest unsigned 32-bit value. */
     static final long FOR_EVER = 0xffff_ffffL;
 
     /**
-     * Number of array elements that one ban takes when it is packed into a {@code long[]}. They hold, in order: the
+     * Number of array elements that one term takes when it is packed into a {@code long[]}. They hold, in order: the
      * address (two elements); the timestamp, automatic flag and prefix length; {@code untilSeconds} and {@code
      * keepSeconds}; and {@code liftedMillis}.
      */
@@ -42,68 +43,113 @@ public record Ban(
     private static final int STAMP_SHIFT = 16;
     private static final long AUTOMATIC = 0x100;
 
+    /** Maximum number of terms per network. Beyond it, the two oldest terms are combined, which can prolong a ban but never shortens one. */
+    static final int MAX_TERMS = 4;
+
+    /** A single ban: when it was issued, and when it expires. */
+    public record Term(long stampMillis, long untilSeconds) {}
+
     public Ban {
-        untilSeconds = Math.min(untilSeconds, FOR_EVER);
-        keepSeconds = Math.min(Math.max(keepSeconds, untilSeconds), FOR_EVER);
+        terms = List.copyOf(terms);
     }
 
     /** Creates the entry for a single ban, or for an unban if {@code untilSeconds} is 0. */
     Ban(Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds) {
-        this(network, automatic, stampMillis, untilSeconds, keepSeconds, untilSeconds == 0 ? stampMillis : 0);
+        this(
+                network,
+                automatic,
+                untilSeconds == 0 ? List.of() : List.of(new Term(stampMillis, Math.min(untilSeconds, FOR_EVER))),
+                Math.min(Math.max(keepSeconds, untilSeconds), FOR_EVER),
+                untilSeconds == 0 ? stampMillis : 0);
+    }
+
+    /** Returns the time of the latest ban or unban. */
+    long stampMillis() {
+        return terms.isEmpty() ? liftedMillis : terms.get(terms.size() - 1).stampMillis();
+    }
+
+    private long untilSeconds() {
+        return terms.isEmpty() ? 0 : terms.get(0).untilSeconds();
     }
 
     public Instant since() {
-        return Instant.ofEpochSecond(TimeUnit.MILLISECONDS.toSeconds(stampMillis));
+        return Instant.ofEpochSecond(TimeUnit.MILLISECONDS.toSeconds(stampMillis()));
     }
 
     /** Returns when the ban expires, or empty if it lasts until it is lifted. */
     public Optional<Instant> until() {
-        return untilSeconds == FOR_EVER ? Optional.empty() : Optional.of(Instant.ofEpochSecond(untilSeconds));
+        return untilSeconds() == FOR_EVER ? Optional.empty() : Optional.of(Instant.ofEpochSecond(untilSeconds()));
     }
 
     boolean holdsAt(long nowSeconds) {
-        return untilSeconds > nowSeconds;
+        return untilSeconds() > nowSeconds;
     }
 
     /**
      * Merges this record with another for the same network. The later expiry time wins, except that a ban issued before
-     * the latest unban is ignored. Swapping the two records gives the same result.
+     * the latest unban is ignored. The operation is commutative and idempotent, and associative up to {@link #MAX_TERMS}.
      */
     Ban merge(Ban other) {
         long lifted = Math.max(liftedMillis, other.liftedMillis);
-        return new Ban(
-                network,
-                automatic,
-                Math.max(stampMillis, other.stampMillis),
-                Math.max(endAfterUnban(lifted), other.endAfterUnban(lifted)),
-                Math.max(keepSeconds, other.keepSeconds),
-                lifted);
+        List<Term> all = new ArrayList<>(terms);
+        all.addAll(other.terms);
+        all.sort(Comparator.comparingLong(Term::untilSeconds)
+                .thenComparingLong(Term::stampMillis)
+                .reversed());
+        List<Term> kept = new ArrayList<>();
+        long newestMillis = lifted > 0 ? lifted : -1;
+        for (Term term : all) {
+            if (term.stampMillis() > newestMillis) {
+                kept.add(term);
+                newestMillis = term.stampMillis();
+            }
+        }
+        while (kept.size() > MAX_TERMS) {
+            Term longest = kept.remove(0);
+            kept.set(0, new Term(kept.get(0).stampMillis(), longest.untilSeconds()));
+        }
+        return new Ban(network, automatic, kept, Math.max(keepSeconds, other.keepSeconds), lifted);
     }
 
-    private long endAfterUnban(long unbanMillis) {
-        return unbanMillis > 0 && unbanMillis >= stampMillis ? 0 : untilSeconds;
+    /** Packs this record into one entry per term, or into a single entry if it is an unban. */
+    long[] pack() {
+        List<Term> entries = terms.isEmpty() ? List.of(new Term(liftedMillis, 0)) : terms;
+        LongBuffer words = LongBuffer.allocate(entries.size() * WORDS);
+        for (Term term : entries) {
+            words.put(network.high());
+            words.put(network.low());
+            words.put(term.stampMillis() << STAMP_SHIFT | (automatic ? AUTOMATIC : 0) | network.length());
+            words.put(term.untilSeconds() << Integer.SIZE | keepSeconds);
+            // For an unban entry, liftedMillis need not be stored, because unpack() restores it from stampMillis.
+            words.put(terms.isEmpty() ? 0 : liftedMillis);
+        }
+        return words.array();
     }
 
-    void pack(long[] words, int index) {
-        int at = index * WORDS;
-        words[at] = network.high();
-        words[at + 1] = network.low();
-        words[at + 2] = stampMillis << STAMP_SHIFT | (automatic ? AUTOMATIC : 0) | network.length();
-        words[at + 3] = untilSeconds << Integer.SIZE | keepSeconds;
-        // For an unban entry, liftedMillis need not be stored, because unpack() restores it from stampMillis.
-        words[at + 4] = untilSeconds == 0 ? 0 : liftedMillis;
+    /** Unpacks entries, and merges consecutive entries that belong to the same record. */
+    static List<Ban> unpack(long[] words) {
+        List<Ban> bans = new ArrayList<>();
+        Ban previous = null;
+        for (int at = 0; at < words.length; at += WORDS) {
+            Ban ban = unpack(words, at);
+            if (previous != null && previous.network.equals(ban.network) && previous.automatic == ban.automatic) {
+                ban = bans.remove(bans.size() - 1).merge(ban);
+            }
+            bans.add(ban);
+            previous = ban;
+        }
+        return bans;
     }
 
-    static Ban unpack(long[] words, int index) {
-        int at = index * WORDS;
+    private static Ban unpack(long[] words, int at) {
         long stamp = words[at + 2] >>> STAMP_SHIFT;
+        long until = until(words, at);
         return new Ban(
                 new Network(words[at], words[at + 1], length(words, at)),
                 (words[at + 2] & AUTOMATIC) != 0,
-                stamp,
-                until(words, at),
-                keep(words, at),
-                until(words, at) == 0 ? stamp : lifted(words, at));
+                until == 0 ? List.of() : List.of(new Term(stamp, until)),
+                Math.max(keep(words, at), until),
+                until == 0 ? stamp : lifted(words, at));
     }
 
     // The following methods each read one field of the packed entry that starts at index 'at'.
@@ -134,14 +180,18 @@ public record Ban(
     }
 
     static long[] pack(List<Ban> bans) {
-        long[] words = new long[bans.size() * WORDS];
-        for (int i = 0; i < bans.size(); i++) {
-            bans.get(i).pack(words, i);
+        int entries = 0;
+        for (Ban ban : bans) {
+            entries += Math.max(1, ban.terms.size());
         }
-        return words;
+        LongBuffer words = LongBuffer.allocate(entries * WORDS);
+        for (Ban ban : bans) {
+            words.put(ban.pack());
+        }
+        return words.array();
     }
 
-    /** Encodes packed entries as Base64 for messages and files. Each ban takes 54 characters. */
+    /** Encodes packed entries as Base64 for messages and files. Each entry takes 54 characters. */
     static String encode(long[] words) {
         ByteBuffer bytes = ByteBuffer.allocate(words.length * Long.BYTES);
         bytes.asLongBuffer().put(words);
@@ -157,8 +207,6 @@ public record Ban(
         }
         long[] words = new long[bytes.length / Long.BYTES];
         ByteBuffer.wrap(bytes).asLongBuffer().get(words);
-        return IntStream.range(0, words.length / WORDS)
-                .mapToObj(i -> unpack(words, i))
-                .toList();
+        return unpack(words);
     }
 }

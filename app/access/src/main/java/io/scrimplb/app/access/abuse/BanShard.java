@@ -1,6 +1,7 @@
 package io.scrimplb.app.access.abuse;
 
 import io.scrimplb.app.core.peers.TableStorage;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -15,22 +16,21 @@ import java.util.stream.Stream;
 final class BanShard implements TableStorage.Shard<Ban> {
     /**
      * Maximum number of entries in a shard, including bans that have ended. A full shard takes 320 kB of memory, or up
-     * to 440 kB after unbans, and 540 kB in a file.
+     * to 440 kB after unbans, and 540 kB in a file. Each additional term of a ban adds 60 bytes.
      */
     static final int MAX_ENTRIES = 10_000;
 
-    static final BanShard EMPTY = new BanShard(new long[0]);
+    static final BanShard EMPTY = new BanShard(List.of());
 
     /** The packed entries, each {@link Ban#SHORT_WORDS} words long. */
     private final long[] words;
 
     /**
-     * The indexes, in ascending order, of the few entries whose network was unbanned and later banned again. The
-     * parallel array {@code liftedMillis} holds the time of each unban.
+     * The remaining words of the few bans that follow an unban or have several terms. For each word, the sorted array {@code extraOwners} holds the index of its ban.
      */
-    private final int[] afterUnban;
+    private final long[] extraWords;
 
-    private final long[] liftedMillis;
+    private final int[] extraOwners;
     private final long digest;
 
     /**
@@ -39,28 +39,27 @@ final class BanShard implements TableStorage.Shard<Ban> {
      */
     private final BitSet lengths = new BitSet();
 
-    /** @param packed entries in the format of {@link Ban#pack} */
-    private BanShard(long[] packed) {
-        int size = packed.length / Ban.WORDS;
-        this.words = new long[size * Ban.SHORT_WORDS];
-        for (int i = 0; i < size; i++) {
-            System.arraycopy(packed, i * Ban.WORDS, words, i * Ban.SHORT_WORDS, Ban.SHORT_WORDS);
-            boolean ipv4 = Network.isIpv4(packed[i * Ban.WORDS], packed[i * Ban.WORDS + 1]);
-            lengths.set(Ban.length(words, i * Ban.SHORT_WORDS) + (ipv4 ? Network.BITS : 0));
-        }
-        int[] lifted = new int[size];
+    /** @param bans one record per network, in sorted order */
+    private BanShard(List<Ban> bans) {
+        long[] all = Ban.pack(bans);
+        this.words = new long[bans.size() * Ban.SHORT_WORDS];
+        long[] extras = new long[all.length - words.length];
+        int[] owners = new int[extras.length];
         int count = 0;
-        for (int i = 0; i < size; i++) {
-            if (Ban.lifted(packed, i * Ban.WORDS) != 0) {
-                lifted[count++] = i;
+        for (int i = 0; i < bans.size(); i++) {
+            long[] packed = bans.get(i).pack();
+            System.arraycopy(packed, 0, words, i * Ban.SHORT_WORDS, Ban.SHORT_WORDS);
+            lengths.set(Ban.length(packed, 0) + (Network.isIpv4(packed[0], packed[1]) ? Network.BITS : 0));
+            if (packed.length > Ban.WORDS || Ban.lifted(packed, 0) != 0) {
+                for (int word = Ban.SHORT_WORDS; word < packed.length; word++) {
+                    extras[count] = packed[word];
+                    owners[count++] = i;
+                }
             }
         }
-        this.afterUnban = Arrays.copyOf(lifted, count);
-        this.liftedMillis = new long[count];
-        for (int i = 0; i < count; i++) {
-            liftedMillis[i] = Ban.lifted(packed, afterUnban[i] * Ban.WORDS);
-        }
-        this.digest = Ban.digest(packed);
+        this.extraWords = Arrays.copyOf(extras, count);
+        this.extraOwners = Arrays.copyOf(owners, count);
+        this.digest = Ban.digest(all);
     }
 
     int size() {
@@ -68,21 +67,15 @@ final class BanShard implements TableStorage.Shard<Ban> {
     }
 
     long heapBytes() {
-        return (long) words.length * Long.BYTES + (long) afterUnban.length * (Integer.BYTES + Long.BYTES);
+        return (long) words.length * Long.BYTES + (long) extraWords.length * (Integer.BYTES + Long.BYTES);
     }
 
-    /**
-     * Returns the entries from {@code from} (inclusive) to {@code to} (exclusive) in the format of {@link Ban#pack}.
-     */
-    private long[] packed(int from, int to) {
-        long[] packed = new long[Math.max(0, to - from) * Ban.WORDS];
-        for (int i = from; i < to; i++) {
-            int at = (i - from) * Ban.WORDS;
-            System.arraycopy(words, i * Ban.SHORT_WORDS, packed, at, Ban.SHORT_WORDS);
-            int found = Arrays.binarySearch(afterUnban, i);
-            packed[at + Ban.SHORT_WORDS] = found < 0 ? 0 : liftedMillis[found];
+    private List<Ban> all() {
+        List<Ban> bans = new ArrayList<>(size());
+        for (int i = 0; i < size(); i++) {
+            bans.add(get(i));
         }
-        return packed;
+        return bans;
     }
 
     @Override
@@ -101,7 +94,18 @@ final class BanShard implements TableStorage.Shard<Ban> {
     }
 
     Ban get(int index) {
-        return Ban.unpack(packed(index, index + 1), 0);
+        int from = Math.max(0, Arrays.binarySearch(extraOwners, index));
+        int to = from;
+        while (from > 0 && extraOwners[from - 1] == index) {
+            from--;
+        }
+        while (to < extraOwners.length && extraOwners[to] == index) {
+            to++;
+        }
+        long[] packed = new long[Math.max(Ban.WORDS, Ban.SHORT_WORDS + to - from)];
+        System.arraycopy(words, index * Ban.SHORT_WORDS, packed, 0, Ban.SHORT_WORDS);
+        System.arraycopy(extraWords, from, packed, Ban.SHORT_WORDS, to - from);
+        return Ban.unpack(packed).get(0);
     }
 
     boolean holds(int index, long nowSeconds) {
@@ -145,57 +149,31 @@ final class BanShard implements TableStorage.Shard<Ban> {
      * @param forgetSeconds a cutoff time; bans whose {@code keepSeconds} is at or before it are dropped
      */
     BanShard merge(List<Ban> changes, long nowSeconds, long forgetSeconds) {
-        Map<Network, Ban> sorted = new TreeMap<>();
-        changes.forEach(ban -> sorted.merge(ban.network(), ban, Ban::merge));
-        long[] before = packed(0, size());
-        long[] merged = new long[before.length + sorted.size() * Ban.WORDS];
-        int size = 0;
-        int next = 0;
-        for (Ban ban : sorted.values()) {
+        List<Ban> before = all();
+        List<Ban> merged = new ArrayList<>(before);
+        Map<Network, Ban> added = new TreeMap<>();
+        for (Ban ban : changes) {
             int found = search(ban.network());
-            int place = found < 0 ? -found - 1 : found;
-            size = copy(before, next, place, merged, size, forgetSeconds);
-            next = found < 0 ? place : place + 1;
-            Ban decided = found < 0 ? ban : ban.merge(get(found));
-            if (decided.keepSeconds() > forgetSeconds) {
-                decided.pack(merged, size++);
+            if (found < 0) {
+                added.merge(ban.network(), ban, Ban::merge);
+            } else {
+                merged.set(found, ban.merge(merged.get(found)));
             }
         }
-        size = copy(before, next, size(), merged, size, forgetSeconds);
-        if (size > MAX_ENTRIES) {
-            merged = trim(merged, size, nowSeconds);
-        } else if (size * Ban.WORDS < merged.length) {
-            merged = Arrays.copyOf(merged, size * Ban.WORDS);
+        merged.addAll(added.values());
+        merged.removeIf(ban -> ban.keepSeconds() <= forgetSeconds);
+        if (merged.size() > MAX_ENTRIES) {
+            merged.sort(Comparator.comparing((Ban ban) -> ban.holdsAt(nowSeconds))
+                    .thenComparingLong(Ban::stampMillis)
+                    .thenComparing(Ban::network));
+            merged.subList(0, merged.size() - MAX_ENTRIES).clear();
         }
-        return Arrays.equals(merged, before) ? this : new BanShard(merged);
-    }
-
-    /**
-     * Appends a range of packed bans from {@code source} to {@code target}, skipping those that need not be kept beyond
-     * {@code forgetSeconds}. Returns the new number of bans in {@code target}.
-     */
-    private static int copy(long[] source, int from, int to, long[] target, int targetSize, long forgetSeconds) {
-        int size = targetSize;
-        for (int i = from; i < to; i++) {
-            if (Ban.keep(source, i * Ban.WORDS) > forgetSeconds) {
-                System.arraycopy(source, i * Ban.WORDS, target, size++ * Ban.WORDS, Ban.WORDS);
-            }
-        }
-        return size;
-    }
-
-    private static long[] trim(long[] all, int size, long nowSeconds) {
-        return Ban.pack(IntStream.range(0, size)
-                .mapToObj(i -> Ban.unpack(all, i))
-                .sorted(Comparator.comparing((Ban ban) -> ban.holdsAt(nowSeconds))
-                        .thenComparingLong(Ban::stampMillis))
-                .skip(size - MAX_ENTRIES)
-                .sorted(Comparator.comparing(Ban::network))
-                .toList());
+        merged.sort(Comparator.comparing(Ban::network));
+        return merged.equals(before) ? this : new BanShard(merged);
     }
 
     /** See {@link Ban#encode}. */
     String encode() {
-        return Ban.encode(packed(0, size()));
+        return Ban.encode(Ban.pack(all()));
     }
 }

@@ -32,7 +32,7 @@ final class BanStore implements TableStorage<Ban> {
                     "bans",
                     new Codec<>(bans -> Ban.encode(Ban.pack(bans)), Ban::decode),
                     ban -> ban.network().sortKey(),
-                    ban -> Ban.digest(Ban.pack(List.of(ban))))
+                    ban -> Ban.digest(ban.pack()))
             .withInterval(Duration.ofSeconds(5))
             .withTimeout(Duration.ofSeconds(3));
 

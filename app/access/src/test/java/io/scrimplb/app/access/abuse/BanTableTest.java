@@ -10,9 +10,11 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -104,6 +106,63 @@ class BanTableTest {
         for (int shard = 0; shard < BanTable.SHARDS; shard++) {
             assertThat(singly.shard(shard).encode())
                     .isEqualTo(atOnce.shard(shard).encode());
+        }
+    }
+
+    @Test
+    void mergingIsIdempotentCommutativeAndAssociative() {
+        Network network = Network.parse("203.0.113.7");
+        Set<Ban> states = new HashSet<>();
+        for (int stamp = 1; stamp <= Ban.MAX_TERMS; stamp++) {
+            for (long until : new long[] {0, NOW + 1, NOW + 2, NOW + 3, Ban.FOR_EVER}) {
+                Ban decision = ban(network, false, stamp, until);
+                states.addAll(states.stream().map(decision::merge).toList());
+                states.add(decision);
+            }
+        }
+        List<Ban> all = List.copyOf(states);
+        Random random = new Random(1);
+
+        for (Ban a : all) {
+            assertThat(a.merge(a)).isEqualTo(a);
+            assertThat(Ban.decode(Ban.encode(a.pack()))).containsExactly(a);
+            assertThat(BanTable.EMPTY.merge(List.of(a), NOW).find(network, false))
+                    .contains(a);
+            for (Ban b : all) {
+                Ban c = all.get(random.nextInt(all.size()));
+                assertThat(a.merge(b)).isEqualTo(b.merge(a));
+                assertThat(a.merge(b).merge(c)).isEqualTo(a.merge(b.merge(c)));
+            }
+        }
+    }
+
+    @Test
+    void aDelayedUnbanLiftsTheOlderBanButNotALaterShorterBan() {
+        BanTable table = BanTable.EMPTY;
+        for (long[] decision : new long[][] {{1, Ban.FOR_EVER}, {3, NOW + 60}, {2, 0}}) {
+            table = table.merge(
+                    IntStream.range(0, 100)
+                            .mapToObj(i -> ban(Network.parse("10.0.0." + i), false, decision[0], decision[1]))
+                            .toList(),
+                    NOW);
+        }
+
+        assertThat(table.count(false, NOW + 59)).isEqualTo(100);
+        assertThat(table.count(false, NOW + 60)).isZero();
+    }
+
+    @Test
+    void theLimitOnTermsNeverShortensABan() {
+        Network network = Network.parse("203.0.113.7");
+        Ban merged = IntStream.rangeClosed(1, 20)
+                .mapToObj(stamp -> ban(network, false, stamp, NOW + 100 - stamp))
+                .reduce(Ban::merge)
+                .orElseThrow();
+
+        assertThat(merged.terms()).hasSize(Ban.MAX_TERMS);
+        for (int unban = 0; unban < 20; unban++) {
+            assertThat(merged.merge(ban(network, false, unban, 0)).holdsAt(NOW + 98 - unban))
+                    .isTrue();
         }
     }
 
