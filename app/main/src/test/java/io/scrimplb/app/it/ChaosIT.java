@@ -32,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
  * requests that were on their way through the process that it hit. A table shows for each fault how many failed, until when, and
  * how long it took until everything was in use again.
  *
+ * <p>Each POST has a number that the applications record. No POST may arrive twice, and every successful POST must have arrived.
+ *
  * <p>{@code -Dscrimp.chaos.rounds=N} repeats all faults in random order.
  */
 @Timeout(3600)
@@ -45,6 +47,10 @@ class ChaosIT {
     private static final List<String> BACKENDS = List.of("three", "four");
 
     private static final int RESTARTS = TestSize.of(2, 3);
+
+    /** About eight seconds of traffic, which is longer than the cluster takes to remove a silent member. */
+    private static final int REQUESTS_UNTIL_REMOVAL = TestSize.of(400, 1_200);
+
     private static final int ENDPOINTS = 4;
     private static final String SEEDS = "seeds.json";
 
@@ -58,6 +64,7 @@ class ChaosIT {
     private static final int SESSIONS = 2;
 
     private static final Pattern FAILURES = Pattern.compile("FAILED-[^= ]*=([0-9]+)");
+    private static final Pattern POST = Pattern.compile("([0-9]+)=(true|false)");
     private static final Pattern TROUBLE = Pattern.compile("trouble-ms=([0-9]+)");
     private static final Pattern SLOWEST = Pattern.compile("slowest-ms=([0-9]+)");
     private static final Pattern SLOWEST_POST = Pattern.compile("slowest-post-ms=([0-9]+)");
@@ -104,9 +111,20 @@ class ChaosIT {
 
     @Test
     void aFaultFailsOnlyRequestsOnTheirWayThroughWhatItHits() throws Exception {
+        run(faultsInTheRequestPath());
+    }
+
+    @Test
+    void noPostIsLostWhileTheProcessesThatCarryItSurviveOrDrain() throws Exception {
+        run(faultsBesideTheRequestPath());
+
+        assertThat(checkPosts("the whole run")).as("failed POSTs").isEmpty();
+    }
+
+    private void run(List<Fault> firstRound) throws Exception {
         long begun = System.nanoTime();
         Random random = new Random(SEED);
-        List<Fault> faults = new ArrayList<>(faults());
+        List<Fault> faults = new ArrayList<>(firstRound);
         for (int round = 0; round < ROUNDS; round++) {
             for (Fault fault : faults) {
                 make(fault);
@@ -122,9 +140,7 @@ class ChaosIT {
         assertThat(tooMany).as("scrimp.chaos.seed=%s", SEED).isEmpty();
     }
 
-    private List<Fault> faults() {
-        Path store = directory.resolve("store");
-        Path away = directory.resolve("away");
+    private List<Fault> faultsInTheRequestPath() {
         return List.of(
                 new Fault("kill -9 of a backend and its application", VISITORS, () -> kill("three"), () -> {
                     startApplication("three");
@@ -170,7 +186,35 @@ class ChaosIT {
                             signal("three", "STOP");
                             awaitOutOfUse();
                         },
-                        () -> signal("three", "CONT")),
+                        () -> signal("three", "CONT")));
+    }
+
+    private List<Fault> faultsBesideTheRequestPath() {
+        Path store = directory.resolve("store");
+        Path away = directory.resolve("away");
+        return List.of(
+                new Fault(
+                        "kill -9 of a backend without its application",
+                        0,
+                        () -> members.remove("backend three").kill(),
+                        () -> startBackend("three").awaitLog("joined the cluster")),
+                new Fault(
+                        "SIGSTOP of a backend without its application",
+                        0,
+                        () -> {
+                            members.get("backend four").signal("STOP");
+                            awaitRequests(REQUESTS_UNTIL_REMOVAL);
+                        },
+                        () -> members.get("backend four").signal("CONT")),
+                new Fault(
+                        "a broken link between the load balancers",
+                        0,
+                        () -> {
+                            fabric.dropFrom("one", HOSTS.get("two"));
+                            awaitRequests(REQUESTS_UNTIL_REMOVAL);
+                        },
+                        () -> fabric.dropNothing("one")),
+                new Fault("a restart of a load balancer", 0, () -> stop("lb one"), () -> startBalancer("one")),
                 new Fault("the store for seeds is gone", 0, () -> Files.move(store, away), () -> {
                     FileTime before = Files.getLastModifiedTime(away.resolve(SEEDS));
                     Files.move(away, store);
@@ -196,8 +240,7 @@ class ChaosIT {
         tell("before " + fault.name());
         fault.hit().make();
         // Long enough for everybody to notice, and for every visitor to come by many times.
-        long mark = served();
-        Waiting.until("the traffic goes on", () -> served() > mark + 40);
+        awaitRequests(40);
         long repaired = System.nanoTime();
         fault.repair().make();
         awaitAllInUse();
@@ -211,9 +254,45 @@ class ChaosIT {
         table.add("| " + fault.name() + " | " + failures + " | " + millis(TROUBLE, happened) + " | "
                 + millis(SLOWEST, happened) + " | " + millis(SLOWEST_POST, happened) + " | " + healed.toMillis()
                 + " ms |");
+        checkPosts(fault.name());
         if (failures > fault.failures()) {
             tooMany.add(happened);
         }
+    }
+
+    /** Compares the POSTs sent so far with the applications' records, and returns the numbers of the POSTs that failed. */
+    private List<String> checkPosts(String step) throws IOException {
+        String outcomes = tell("posts " + table.size() + " after " + step);
+        List<String> succeeded = new ArrayList<>();
+        List<String> failed = new ArrayList<>();
+        POST.matcher(outcomes)
+                .results()
+                .forEach(post -> (Boolean.parseBoolean(post.group(2)) ? succeeded : failed).add(post.group(1)));
+        List<String> received = Files.readAllLines(directory.resolve("posts"));
+        Figures.tell(
+                "POSTs after " + step,
+                "%d succeeded, %d failed, of which an application had read %d"
+                        .formatted(
+                                succeeded.size(),
+                                failed.size(),
+                                failed.stream().filter(received::contains).count()));
+        assertThat(succeeded).isNotEmpty();
+        assertThat(received)
+                .as("POSTs that the applications received")
+                .doesNotHaveDuplicates()
+                .containsAll(succeeded);
+        return failed;
+    }
+
+    private void awaitRequests(int count) throws Exception {
+        long mark = served();
+        Waiting.until("the traffic goes on", () -> served() > mark + count);
+    }
+
+    private void stop(String member) throws InterruptedException {
+        Scrimp process = members.remove(member);
+        process.term();
+        process.awaitExit();
     }
 
     private static String millis(Pattern figure, String happened) {
@@ -260,7 +339,15 @@ class ChaosIT {
     }
 
     private void startApplication(String host) throws IOException {
-        applications.put(host, rig.applications(SessionHost.class, fabric, host, "shop=8081", "tcp=5432"));
+        applications.put(
+                host,
+                rig.applications(
+                        SessionHost.class,
+                        fabric,
+                        host,
+                        "posts=" + directory.resolve("posts"),
+                        "shop=8081",
+                        "tcp=5432"));
     }
 
     /** With a small disk of its own for its state and its access log. */
@@ -282,11 +369,12 @@ class ChaosIT {
         balancer.awaitLog("load balancer ready");
     }
 
-    private void startBackend(String host) throws IOException {
+    private Scrimp startBackend(String host) throws IOException {
         Scrimp backend = launch("backend", "--app", "shop=8081,shop.test@8080", "--app", "db=5432/tcp@8500")
                 .under(fabric.on(host))
                 .start();
         members.put("backend " + host, backend);
+        return backend;
     }
 
     private Rig.Launch launch(String... arguments) {

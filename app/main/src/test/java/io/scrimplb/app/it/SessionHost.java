@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -26,21 +27,35 @@ final class SessionHost {
 
     private SessionHost() {}
 
-    /** @param args {@code NAME=PORT} or {@code tcp=PORT} of each; ends when it is killed or its standard input ends */
+    /** @param args {@code NAME=PORT} or {@code tcp=PORT} of each application, optionally preceded by {@code posts=FILE}, a file to which the number of each POST is appended. The process ends with its standard input */
     public static void main(String[] args) throws IOException {
+        OutputStream posts = OutputStream.nullOutputStream();
         for (String argument : args) {
             String[] parts = argument.split("=", 2);
+            if (parts[0].equals("posts")) {
+                posts = new FileOutputStream(parts[1], true);
+                continue;
+            }
             int port = Integer.parseInt(parts[1]);
             if (parts[0].equals("tcp")) {
                 echo(port);
             } else {
-                TestEndpoint.at(new InetSocketAddress(port), (request, in, out) -> answer(parts[0], request, in, out));
+                serve(parts[0], port, posts);
             }
         }
         System.out.println("all answer");
         while (System.in.read() >= 0) {
             // Nobody writes; the end of the stream is the end of the parent.
         }
+    }
+
+    private static void serve(String name, int port, OutputStream posts) throws IOException {
+        TestEndpoint.at(new InetSocketAddress(port), (request, in, out) -> {
+            if (request.method().equals("POST")) {
+                posts.write((request.headers().get("x-number") + "\n").getBytes(StandardCharsets.US_ASCII));
+            }
+            answer(name, request, in, out);
+        });
     }
 
     /** Answers a page with the name, and a WebSocket with what it gets. */

@@ -27,6 +27,8 @@ import java.util.concurrent.locks.LockSupport;
  * else.
  *
  * <p>Each line on standard input ends a step. The answer is one line with what happened in it: {@code KEY=NUMBER} each.
+ *
+ * <p>A line that starts with {@code posts} instead lists all finished POSTs, as {@code NUMBER=true} for a success or {@code NUMBER=false} for a failure.
  */
 final class Visitors {
     private static final int HTTP = 8080;
@@ -53,6 +55,9 @@ final class Visitors {
 
     private final Map<String, AtomicInteger> tally = new ConcurrentHashMap<>();
 
+    /** Whether each finished POST succeeded, by request number. */
+    private final Map<Integer, Boolean> posts = new ConcurrentHashMap<>();
+
     private interface Visit {
         void make() throws IOException;
     }
@@ -78,7 +83,7 @@ final class Visitors {
         System.out.println("all are there");
         BufferedReader steps = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String step = steps.readLine(); step != null; step = steps.readLine()) {
-            System.out.println(step + ": " + visitors.taken());
+            System.out.println(step + ": " + (step.startsWith("posts") ? format(visitors.posts) : visitors.taken()));
         }
     }
 
@@ -109,7 +114,11 @@ final class Visitors {
         taken.put("slowest-post-ms", (int) (slowestPost.getAndSet(0) / 1_000_000));
         taken.put("trouble-ms", (int) (trouble.getAndSet(0) / 1_000_000));
         stepNanos = System.nanoTime();
-        return taken.toString().replaceAll("[{},]", "");
+        return format(taken);
+    }
+
+    private static String format(Map<?, ?> entries) {
+        return entries.toString().replaceAll("[{},]", "");
     }
 
     private void count(String what) {
@@ -200,17 +209,26 @@ final class Visitors {
     /** Every fourth one is a POST, which nobody may repeat. */
     private boolean request(Socket socket, InputStream in, long startNanos) throws IOException {
         onTheirWay.put(Thread.currentThread(), startNanos);
+        int number = turn.getAndIncrement();
+        boolean post = number % 4 == 0;
+        boolean succeeded = false;
         try {
-            return answered(socket, in, startNanos);
+            boolean kept = answered(socket, in, post, number, startNanos);
+            succeeded = true;
+            return kept;
         } finally {
+            if (post) {
+                posts.put(number, succeeded);
+            }
             onTheirWay.remove(Thread.currentThread());
         }
     }
 
-    private boolean answered(Socket socket, InputStream in, long startNanos) throws IOException {
+    private boolean answered(Socket socket, InputStream in, boolean post, int number, long startNanos)
+            throws IOException {
         String line =
-                turn.getAndIncrement() % 4 == 0 ? "POST / HTTP/1.1\r\nContent-Length: 2\r\n" : "GET / HTTP/1.1\r\n";
-        String body = line.startsWith("POST") ? "hi" : "";
+                post ? "POST / HTTP/1.1\r\nX-Number: " + number + "\r\nContent-Length: 2\r\n" : "GET / HTTP/1.1\r\n";
+        String body = post ? "hi" : "";
         socket.getOutputStream().write((line + "Host: shop.test\r\n\r\n" + body).getBytes(StandardCharsets.US_ASCII));
         int status = Integer.parseInt(HttpClientConnection.line(in).split(" ")[1]);
         Map<String, String> headers = HttpClientConnection.headers(in);
@@ -221,7 +239,7 @@ final class Visitors {
         if (status != 200) {
             throw new IOException(line.split(" ")[0] + " " + status + " " + headers.get("x-scrimp-error"));
         }
-        (line.startsWith("POST") ? slowestPost : slowest).accumulateAndGet(System.nanoTime() - startNanos, Math::max);
+        (post ? slowestPost : slowest).accumulateAndGet(System.nanoTime() - startNanos, Math::max);
         count("served");
         return !headers.getOrDefault("connection", "").equals("close");
     }
