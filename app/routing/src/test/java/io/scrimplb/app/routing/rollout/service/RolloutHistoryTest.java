@@ -93,7 +93,9 @@ class RolloutHistoryTest {
             site = new SimulatedSite(seed, "1.0.0", "2.0.0", "2.0.1", "3.0.0");
             fleet = site.fleet;
             undisturbed = seed % 4 == 0;
-            site.balancersAnnounce = undisturbed;
+            // Real load balancers always announce themselves. One history in four covers announcements that are
+            // delayed.
+            site.balancersAnnounce = seed % 4 != 3;
             mayWipe = fleet.random.nextBoolean();
         }
 
