@@ -66,7 +66,7 @@ record ClusterStack(
 
     private static final long IDLE_THREAD_MILLIS = 30_000;
     /** How long a suspected member has to respond. */
-    private static final long VERIFY_MILLIS = 300;
+    static final long VERIFY_MILLIS = 300;
     /**
      * How long a leaving member waits for the coordinator's confirmation. The next two constants limit the wait for
      * replies to a merge and to a new view.
@@ -99,7 +99,7 @@ record ClusterStack(
         PartitionMerger merger = new PartitionMerger(discovery::targets, network::leadsIntoView, viewRules);
         FailureDetector failures = new FailureDetector(suspectsChanged);
         network.onSweep(() -> {
-            failures.check(network::quietMillis);
+            failures.check(network);
             if (failures.suspectsAny()) {
                 merger.unsettle();
             }

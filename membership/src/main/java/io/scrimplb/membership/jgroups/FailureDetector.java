@@ -1,13 +1,13 @@
 package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.transport.MemberAddress;
+import io.scrimplb.membership.transport.MemberNetwork;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.ToLongFunction;
 import org.jgroups.Address;
 import org.jgroups.EmptyMessage;
 import org.jgroups.Event;
@@ -124,17 +124,18 @@ final class FailureDetector extends FailureDetection {
     /**
      * Requests heartbeats from idle members and suspects the members that do not respond. Call this twice a second from
      * a single thread. Does not block.
-     *
-     * @param quietMillis see {@link io.scrimplb.membership.transport.MemberNetwork#quietMillis}
      */
-    void check(ToLongFunction<Address> quietMillis) {
+    void check(MemberNetwork network) {
         if (!checking) {
             return;
         }
         List<Address> silent = new ArrayList<>();
         List<Address> watched = HeartbeatPartners.watched(local_addr, everybody, suspects::contains);
-        silences.findQuiet(watched, quietMillis, System.nanoTime()).forEach((member, unansweredMillis) -> {
+        silences.findQuiet(watched, network::quietMillis, System.nanoTime()).forEach((member, unansweredMillis) -> {
             down_prot.down(heartbeat(member));
+            if (unansweredMillis > 0) {
+                network.missedHeartbeat(member);
+            }
             if (unansweredMillis >= patienceMillis()) {
                 silent.add(member);
             }

@@ -53,6 +53,9 @@ final class Connections {
         /** Returns a member's advertised address, or null if it is not in the view. */
         @Nullable
         InetSocketAddress addressInView(UUID member);
+
+        /** Returns the advertised addresses of the other backends, in the order of the view. */
+        List<InetSocketAddress> backendsInView();
     }
 
     private final HandshakeLimit<MemberConnection> newcomers = new HandshakeLimit<>(MAX_NEWCOMERS);
@@ -111,6 +114,12 @@ final class Connections {
     InetSocketAddress addressInView(UUID member) {
         Events to = events;
         return to == null ? null : to.addressInView(member);
+    }
+
+    /** See {@link Events#backendsInView}. */
+    List<InetSocketAddress> backendsInView() {
+        Events to = events;
+        return to == null ? List.of() : to.backendsInView();
     }
 
     /** Returns an open connection to the address or to a member that advertises it, or null if there is none. */

@@ -84,6 +84,12 @@ final class LinkMonitor {
 
     private static final int ROUNDS = 4;
 
+    /**
+     * How many other backends a backend connects to when it has no member to ask. It chooses the first backends in the view, because
+     * they become the coordinators if the load balancers have really failed.
+     */
+    private static final int BACKENDS_DIALLED = 2;
+
     /** The direct link to a member counts as broken once a relay has been in use for this long. */
     private static final long BROKEN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -196,6 +202,18 @@ final class LinkMonitor {
             if (search.isNew(now)) {
                 checkSoon();
             }
+        }
+    }
+
+    /**
+     * Pings a member that has missed a heartbeat. The connection's idle time alone would trigger the ping too late, because handshakes
+     * and relayed frames reset it although the failure detector does not see them.
+     */
+    void missedHeartbeat(UUID member) {
+        MemberConnection connection = connections.with(member);
+        if (connection != null) {
+            connection.ping(System.nanoTime());
+            checkSoon();
         }
     }
 
@@ -330,7 +348,17 @@ final class LinkMonitor {
                 return;
             }
         }
-        candidates(member, search).forEach(relay -> relays.probe(relay.id(), member));
+        List<RemoteMember> candidates = candidates(member, search);
+        if (candidates.isEmpty() && own == Role.BACKEND) {
+            // A backend normally has no connections to other backends, so it must open some before it can ask for a
+            // relay.
+            connections.backendsInView().stream()
+                    .limit(BACKENDS_DIALLED)
+                    .filter(backend -> connections.at(backend) == null)
+                    .forEach(connector::dial);
+            return;
+        }
+        candidates.forEach(relay -> relays.probe(relay.id(), member));
         search.rounds++;
         search.nextNanos = now + (search.isNew(now) ? PROBE_NANOS : RETRY_NANOS);
     }

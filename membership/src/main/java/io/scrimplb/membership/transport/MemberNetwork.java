@@ -118,6 +118,13 @@ public final class MemberNetwork implements AutoCloseable {
         return member instanceof org.jgroups.util.UUID id ? links.quietMillis(MemberAddress.uuid(id)) : 0;
     }
 
+    /** Tests the link to a member that has not answered a heartbeat request. Must be called on the event loop. */
+    public void missedHeartbeat(Address member) {
+        if (member instanceof org.jgroups.util.UUID id) {
+            links.missedHeartbeat(MemberAddress.uuid(id));
+        }
+    }
+
     /**
      * Returns whether {@code at} is known to belong to a member of the current view, including this one. The answer
      * comes from earlier connection attempts, so it also covers addresses that no member advertises.

@@ -63,6 +63,7 @@ public final class NettyTransport extends TP {
     private final ReceiveBudget budget = new ReceiveBudget(System::nanoTime);
     private final LongAdder overflowed = new LongAdder();
     private final Map<UUID, InetSocketAddress> viewed = new ConcurrentHashMap<>();
+    private volatile List<InetSocketAddress> otherBackends = List.of();
     private volatile boolean started;
 
     public NettyTransport(MemberNetwork network, Gate gate) {
@@ -193,15 +194,20 @@ public final class NettyTransport extends TP {
 
     private void viewChanged(View view, boolean settled) {
         Map<UUID, InetSocketAddress> now = new HashMap<>();
+        List<InetSocketAddress> backends = new ArrayList<>();
         for (Address member : view.getMembers()) {
             InetSocketAddress at = networkAddress(member);
             if (at != null && member instanceof org.jgroups.util.UUID id) {
                 // Add the address to JGroups' cache, where the other protocols look it up.
                 addPhysicalAddressToCache(member, new IpAddress(at));
                 now.put(MemberAddress.uuid(id), at);
+                if (!MemberAddress.isLoadBalancer(member) && !member.equals(local_addr)) {
+                    backends.add(at);
+                }
             }
         }
         viewed.putAll(now);
+        otherBackends = backends;
         if (settled) {
             List<UUID> gone = new ArrayList<>(viewed.keySet());
             gone.removeAll(now.keySet());
@@ -311,6 +317,11 @@ public final class NettyTransport extends TP {
         @Override
         public @Nullable InetSocketAddress addressInView(UUID member) {
             return viewed.get(member);
+        }
+
+        @Override
+        public List<InetSocketAddress> backendsInView() {
+            return otherBackends;
         }
 
         @Override

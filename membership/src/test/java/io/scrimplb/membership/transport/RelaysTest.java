@@ -347,6 +347,11 @@ class RelaysTest {
         public void disconnected(RemoteMember member) {}
 
         @Override
+        public List<InetSocketAddress> backendsInView() {
+            return List.of();
+        }
+
+        @Override
         public boolean isViewed(RemoteMember member) {
             return false;
         }
