@@ -196,6 +196,35 @@ class OneProcessIT {
         assertThat(get("any.test")).isEqualTo("127.0.0.1");
     }
 
+    @Test
+    @Tag(Part.SCENARIOS)
+    void neitherARestartNorAReplacementChangesWhoHasAContestedPort() throws Exception {
+        engine.run(labelled("web", "web.test"));
+        writeApplication("zoo", "port: " + port);
+        Site.Balancer balancer = balancer("load-balancer-config");
+        balancer.process().awaitLog("load balancer ready");
+        // Files are read in alphabetical order, so this file is the first to claim the port after a restart.
+        Files.writeString(
+                apps.resolve("a-raw.yaml"), "{protocol: tcp, listen-port: " + listenPort + ", port: " + port + "}");
+        awaitApplication(balancer, "a-raw");
+        assertThat(get("web.test")).isEqualTo("127.0.0.2");
+
+        balancer.process().term();
+        balancer.process().awaitExit();
+        Files.writeString(
+                apps.resolve("added.yaml"),
+                "{domains: zoo.test, listen-port: " + listenPort + ", port: " + port
+                        + ", filters: [{allow: 192.0.2.1}]}");
+        Site.Balancer restarted = balancer("load-balancer-config");
+        restarted.process().awaitLog("load balancer ready");
+        assertThat(List.of(get("web.test"), get("zoo.test"))).containsExactly("127.0.0.2", "127.0.0.1");
+
+        Waiting.until("it can be replaced", () -> Files.exists(directory.resolve("state/handover/running")));
+        rig.scrimp("lb", "--replace", "-c", restarted.file().toString()).start();
+        assertThat(restarted.process().awaitExit()).isZero();
+        assertThat(List.of(get("web.test"), get("zoo.test"))).containsExactly("127.0.0.2", "127.0.0.1");
+    }
+
     private static void awaitApplication(Site.Balancer balancer, String name) throws Exception {
         Waiting.until(
                 name + " is served or its conflict is reported",

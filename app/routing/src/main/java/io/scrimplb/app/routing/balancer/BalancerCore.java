@@ -43,6 +43,7 @@ import io.scrimplb.app.routing.AwayBackends;
 import io.scrimplb.app.routing.ClosedPathService;
 import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.SavedBackends;
+import io.scrimplb.app.routing.SavedClaims;
 import io.scrimplb.app.routing.api.AnnouncementResources;
 import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.app.routing.api.ExplainResource;
@@ -263,6 +264,7 @@ public final class BalancerCore {
         opening.last(
                 conditions,
                 healthChecks,
+                new SavedClaims(registry, files),
                 leases,
                 away,
                 closed,

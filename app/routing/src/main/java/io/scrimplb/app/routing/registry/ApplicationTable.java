@@ -174,6 +174,7 @@ final class ApplicationTable {
      * endpoints that would take over its routes without those filters, and excludes them in advance.
      */
     void followRivals(Instant now) {
+        claims.moveFilesForward();
         closed.followRivals(applications, now);
         changeEach(applications, application -> application.withRivals(closed.rivals(application.name()), context));
     }
@@ -288,6 +289,7 @@ final class ApplicationTable {
             refusals.remove(source);
             quota.remove(source);
             closed.withdraw(source);
+            claims.setFilePriority(source, null);
         }
         names.forEach(name -> change(name, application -> application.withAway(sources, context)));
         limitRemembered();
@@ -350,6 +352,7 @@ final class ApplicationTable {
     void remove(String source, boolean onPurpose) {
         quota.remove(source);
         closed.withdraw(source);
+        claims.setFilePriority(source, null);
         replace(source, names(source), Map.of(), name -> onPurpose);
         changeEach(leftovers, application -> application.withoutRetained(source, context));
         limitRemembered();

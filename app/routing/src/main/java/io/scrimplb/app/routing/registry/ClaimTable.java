@@ -1,6 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.membership.Claims;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -14,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +25,15 @@ import org.jspecify.annotations.Nullable;
  * RouteAssignment} resolves conflicts between the claims.
  */
 final class ClaimTable {
+    /** Maximum size of the saved claims. This is enough for about 40,000 hosts with one path each. */
+    static final int MAX_SAVED_BYTES = 3 << 20;
+
     private SortedMap<String, List<RouteClaim>> hosts = new TreeMap<>();
     private SortedMap<ListenPort, PortUsage> ports = new TreeMap<>();
+    private AbsentClaims absent = new AbsentClaims();
+    /** The backends that have both application files and containers, by handle. */
+    private SortedMap<String, FilePriority> filePriorities = new TreeMap<>();
+
     private ClaimPolicy policy;
     private long sequence;
     private boolean shared;
@@ -37,6 +47,8 @@ final class ClaimTable {
         this(previous.policy);
         hosts = previous.hosts;
         ports = previous.ports;
+        absent = previous.absent;
+        filePriorities = previous.filePriorities;
         sequence = previous.sequence;
         shared = true;
     }
@@ -50,6 +62,8 @@ final class ClaimTable {
             hosts = new TreeMap<>(hosts);
             ports = new TreeMap<>(ports);
             ports.replaceAll((port, usage) -> usage.copy());
+            absent = absent.copy();
+            filePriorities = new TreeMap<>(filePriorities);
             shared = false;
         }
     }
@@ -106,20 +120,156 @@ final class ClaimTable {
         apply(new Change(application, true, after, ++sequence), before);
     }
 
+    /** Returns whether {@code application} claims a route on {@code host}, or is expected back there. */
+    boolean isClaimedBy(String application, String host) {
+        return Stream.concat(at(host).stream(), absent.at(host).stream().map(AbsentClaims.Entry::claim))
+                .anyMatch(claim -> claim.claimant().application().equals(application));
+    }
+
+    boolean hasLimitedClaims() {
+        return ports.values().stream().anyMatch(PortUsage::hasLimitedClaims);
+    }
+
     /**
-     * Lets a backend's application files win over its containers when both request the same path, host or port.
-     *
-     * @param ofContainers the hosts that the backend's containers request
+     * Returns the claims on {@code host} in the order that they would have if all absent applications were back. An
+     * application is thus not mistaken for a latecomer while its backend restarts.
      */
-    void preferFiles(FilePriority priority, Set<String> ofContainers) {
-        for (String host : ofContainers) {
-            moveFilesForward(host, priority);
+    List<RouteClaim> bySeniority(String host) {
+        if (absent.at(host).isEmpty()) {
+            return at(host);
         }
-        for (ListenPort port : List.copyOf(ports.keySet())) {
-            if (Objects.requireNonNull(ports.get(port)).hasRawClaims()) {
-                unshare();
-                if (Objects.requireNonNull(ports.get(port)).preferFiles(priority, ofContainers, this::at)) {
-                    sequence++;
+        List<Map.Entry<Claimant, RouteClaim>> positions = new ArrayList<>();
+        for (RouteClaim claim : at(host)) {
+            List<String> rest = claim.paths();
+            for (AbsentClaims.Entry entry : absent.at(host)) {
+                RouteClaim former = entry.claim();
+                if (claim.remembers(former)) {
+                    positions.add(Map.entry(former.claimant(), claim.withPaths(common(rest, former.paths()))));
+                    rest = without(rest, former.paths());
+                }
+            }
+            positions.add(Map.entry(claim.claimant(), claim.withPaths(rest)));
+        }
+        return positions.stream()
+                .sorted(Map.Entry.comparingByKey())
+                .map(Map.Entry::getValue)
+                .filter(claim -> !claim.paths().isEmpty())
+                .toList();
+    }
+
+    /**
+     * Returns the claims in the form that {@link #restore} reads. Uncontested claims are included, because a competitor
+     * may be added while the load balancer is stopped. If space runs out, the operator's claims take precedence over
+     * those of tenants, and within each group contested claims come first.
+     */
+    String toText() {
+        List<AbsentClaims.Entry> entries = absent.all();
+        for (Map.Entry<String, List<RouteClaim>> host : hosts.entrySet()) {
+            for (RouteClaim claim : host.getValue()) {
+                if (!claim.claimant().rank().remembered()) {
+                    entries.add(toAbsent(host.getKey(), claim));
+                }
+            }
+        }
+        entries.sort(Comparator.comparingInt(this::savingOrder));
+        StringBuilder text = new StringBuilder();
+        int room = MAX_SAVED_BYTES;
+        for (AbsentClaims.Entry entry : entries) {
+            String line = entry.toLine();
+            room -= line.getBytes(StandardCharsets.UTF_8).length + 1;
+            if (room < 0) {
+                break;
+            }
+            text.append(line).append('\n');
+        }
+        return text.toString();
+    }
+
+    private int savingOrder(AbsentClaims.Entry entry) {
+        int ofOwner = entry.claim().claimant().rank().limited() ? 2 : 0;
+        return ofOwner + (mayBeContested(entry.host(), entry.claim()) ? 0 : 1);
+    }
+
+    private boolean mayBeContested(String host, RouteClaim claim) {
+        PortUsage port = ports.get(claim.listenPort());
+        return at(host).size() > 1 || (port != null && port.hasRawClaims());
+    }
+
+    private AbsentClaims.Entry toAbsent(String host, RouteClaim claim) {
+        PortUsage port = port(claim);
+        // An application that only stands in for an absent holder has no right to get the port back.
+        boolean holdsPort = port.forwards(claim.kind(), host)
+                && !absent.holdsAgainst(port, claim.kind())
+                && !absent.holdsAgainst(host, claim);
+        return new AbsentClaims.Entry(host, claim, holdsPort, false);
+    }
+
+    /** Reserves the queue positions that an earlier run has saved. All new claims queue behind them. */
+    void restore(String text) {
+        List<AbsentClaims.Entry> entries =
+                text.lines().map(AbsentClaims.Entry::parse).toList();
+        unshare();
+        for (AbsentClaims.Entry entry : entries) {
+            absent.add(entry);
+            Claimant claimant = entry.claim().claimant();
+            sequence = Math.max(sequence, Math.max(claimant.sequence(), claimant.promotedFrom()));
+        }
+    }
+
+    /** Returns whether any claim of the previous run has not been made again. */
+    boolean hasRestored() {
+        return absent.hasRestored();
+    }
+
+    void forgetRestored() {
+        unshare();
+        sequence++;
+        for (AbsentClaims.Entry entry : absent.all()) {
+            if (entry.restored()) {
+                absent.remove(entry, entry.claim().paths());
+            }
+        }
+    }
+
+    /** @param priority null unless the backend {@code source} has both application files and containers */
+    void setFilePriority(String source, @Nullable FilePriority priority) {
+        if (!Objects.equals(priority, filePriorities.get(source))) {
+            unshare();
+            sequence++;
+            filePriorities.compute(source, (same, before) -> priority);
+        }
+    }
+
+    /** Returns whether one backend defines both applications for the owner {@code rights}. */
+    boolean prefersFile(String file, String container, Claims rights) {
+        return filePriorities.values().stream()
+                .anyMatch(priority -> rights.equals(priority.files().get(file))
+                        && rights.equals(priority.containers().get(container)));
+    }
+
+    /**
+     * Lets each backend's application files win over its containers when both request the same path.
+     */
+    void moveFilesForward() {
+        if (shared) {
+            return;
+        }
+        for (FilePriority priority : filePriorities.values()) {
+            for (String host : priority.hosts()) {
+                moveFilesForward(host, priority);
+            }
+        }
+    }
+
+    /**
+     * Lets each backend's application files win over its containers when they need different protocols. This is part of
+     * every assignment, so that a restart never finds a conflict that is still to be decided.
+     */
+    void preferProtocolsOfFiles() {
+        for (FilePriority priority : filePriorities.values()) {
+            for (PortUsage port : ports.values()) {
+                if (port.hasRawClaims()) {
+                    port.preferFiles(priority, this::at, absent);
                 }
             }
         }
@@ -183,6 +333,7 @@ final class ClaimTable {
         // Reassign the ports only after all hosts have been updated. Midway through, the application may briefly have
         // no routes on its port, and would lose the port to another application.
         change.touched.forEach(PortUsage::settle);
+        change.replaceAbsentPortHolders();
         change.touched.stream().filter(PortUsage::isEmpty).forEach(port -> ports.remove(port.port()));
     }
 
@@ -201,6 +352,7 @@ final class ClaimTable {
         private final Map<List<RouteClaim>, Map<List<RouteClaim>, List<RouteClaim>>> replaced = new IdentityHashMap<>();
         private final Map<RouteClaim, RouteClaim> claims = new HashMap<>();
         private final Set<PortUsage> touched = new LinkedHashSet<>();
+        private final Set<RouteClaim> newcomers = new LinkedHashSet<>();
 
         Change(String application, boolean closed, Collection<RouteClaim.Request> requests, long sequence) {
             this.closed = closed;
@@ -223,6 +375,9 @@ final class ClaimTable {
             if (created.equals(own)) {
                 return;
             }
+            if (!closed) {
+                recordDepartures(host, own, created);
+            }
             own.forEach(claim -> port(claim).remove(claim));
             created.forEach(claim ->
                     ports.computeIfAbsent(claim.listenPort(), this::newPort).add(claim));
@@ -233,11 +388,78 @@ final class ClaimTable {
             } else {
                 hosts.put(host, next);
             }
+            for (RouteClaim claim : created) {
+                if (!claim.claimant().rank().remembered()) {
+                    recordArrival(host, claim);
+                }
+            }
             for (RouteClaim claim : own) {
                 touch(port(claim), host, next);
             }
             for (RouteClaim claim : created) {
                 touch(port(claim), host, next);
+            }
+        }
+
+        /** Keeps the positions of claims that have lost their endpoints, for as long as their routes are remembered. */
+        private void recordDepartures(String host, List<RouteClaim> before, List<RouteClaim> after) {
+            for (AbsentClaims.Entry entry : absent.at(host)) {
+                RouteClaim former = entry.claim();
+                if (!entry.restored() && former.claimant().application().equals(application)) {
+                    List<String> dropped = former.paths();
+                    for (RouteClaim claim : after) {
+                        if (claim.remembers(former) || claim.resumes(former)) {
+                            dropped = without(dropped, claim.paths());
+                        }
+                    }
+                    absent.remove(entry, dropped);
+                }
+            }
+            for (RouteClaim former : before) {
+                List<String> lost = former.paths();
+                for (RouteClaim claim : after) {
+                    lost = claim.resumes(former) ? without(lost, claim.paths()) : lost;
+                }
+                for (RouteClaim claim : after) {
+                    List<String> kept = claim.remembers(former) ? common(lost, claim.paths()) : List.of();
+                    if (!kept.isEmpty() && (absent.hasRestored() || mayBeContested(host, former))) {
+                        absent.add(toAbsent(host, former.withPaths(kept)));
+                    }
+                }
+            }
+        }
+
+        /** Ends the absence of a claim that has returned, or of the claims that a new claim replaces. */
+        private void recordArrival(String host, RouteClaim claim) {
+            boolean isNew = claim.claimant().sequence() == sequence;
+            if (isNew) {
+                newcomers.add(claim);
+            }
+            for (AbsentClaims.Entry entry : absent.at(host)) {
+                RouteClaim former = entry.claim();
+                if (claim.resumes(former)) {
+                    absent.remove(entry, claim.paths());
+                    if (entry.heldPort()) {
+                        port(claim).giveBack(host, claim, ClaimTable.this.at(host));
+                    }
+                } else if (isNew && entry.yieldsTo(claim)) {
+                    absent.remove(entry, former.kind() == claim.kind() ? claim.paths() : former.paths());
+                }
+            }
+        }
+
+        /** Lets a new application keep a port that it has taken while the holders of that port were absent. */
+        void replaceAbsentPortHolders() {
+            for (RouteClaim claim : newcomers) {
+                PortUsage port = port(claim);
+                if (port.suits(claim.kind()) && absent.holdsAgainst(port, claim.kind())) {
+                    for (AbsentClaims.Entry entry : absent.all()) {
+                        if (entry.yieldsTo(claim)
+                                && port.excludes(claim.kind(), entry.claim().kind())) {
+                            absent.remove(entry, entry.claim().paths());
+                        }
+                    }
+                }
             }
         }
 
@@ -277,6 +499,22 @@ final class ClaimTable {
                     if (isOf(claim, one)) {
                         add(created, one.routes(), claim.claimant().withRank(one.rank()), common(claim.paths(), open));
                         open = without(open, claim.paths());
+                    }
+                }
+                for (AbsentClaims.Entry entry : absent.at(host)) {
+                    RouteClaim former = entry.claim();
+                    if (entry.isOf(
+                                    application,
+                                    one.routes().port(),
+                                    one.routes().kind())
+                            && former.claimant().rank() == one.rank()
+                            && (entry.restored() || former.claimant().rights().equals(one.rights()))) {
+                        add(
+                                created,
+                                one.routes(),
+                                former.claimant().withRights(one.rights()),
+                                common(former.paths(), open));
+                        open = without(open, former.paths());
                     }
                 }
                 add(created, one.routes(), new Claimant(one.rank(), sequence, application, one.rights()), open);

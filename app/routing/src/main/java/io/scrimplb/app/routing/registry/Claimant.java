@@ -92,6 +92,10 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
         return 2 * sequence - (promoted() ? 1 : 0);
     }
 
+    Claimant withRights(Claims next) {
+        return new Claimant(rank, sequence, application, next, promotedFrom);
+    }
+
     Claimant withRank(Rank next) {
         return next == rank ? this : new Claimant(next, sequence, application, rights, promotedFrom);
     }

@@ -269,7 +269,8 @@ final class ClosedPaths {
         Place place = definition.place();
         Set<String> names = new HashSet<>(withUnknownDomain);
         names.add(definition.name());
-        for (String host : place.domains().isEmpty() ? List.of(Claims.ANY_DOMAIN) : place.domains()) {
+        List<String> hosts = place.domains().isEmpty() ? List.of(Claims.ANY_DOMAIN) : place.domains();
+        for (String host : hosts) {
             claims.at(host).stream()
                     .filter(claim -> claim.claimant().rank().closed())
                     .forEach(claim -> names.add(claim.claimant().application()));
@@ -278,6 +279,11 @@ final class ClosedPaths {
             Key key = new Key(name, definition.rights());
             boolean sameName = name.equals(definition.name());
             if (!sameName && !definition.closes() && rivals(key).isWaiting(definition.name())) {
+                continue;
+            }
+            // A protected successor gets the routes anyway. Dropping the record would hand them to an unprotected
+            // application that has waited longer, as soon as a restart makes the successor announce itself again.
+            if (!sameName && definition.closes() && holdsBackOthers(key, definition.name(), hosts)) {
                 continue;
             }
             Predicate<Place> replaced =
@@ -290,6 +296,13 @@ final class ClosedPaths {
         }
     }
 
+    /** Returns whether the record of {@code key} excludes an application that still claims one of the hosts. */
+    private boolean holdsBackOthers(Key key, String successor, List<String> hosts) {
+        return rivals(key).waitingApplications().stream()
+                .filter(rival -> !rival.equals(successor))
+                .anyMatch(rival -> hosts.stream().anyMatch(host -> claims.isClaimedBy(rival, host)));
+    }
+
     /**
      * Records who must not take over when an application with protective filters stops. These {@link Rivals} are the
      * applications and endpoints that already compete for its routes. They must be recorded now, because later they
@@ -298,17 +311,32 @@ final class ClosedPaths {
     void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
         withUnknownDomain.forEach(this::claim);
         Map<Key, Rivals> found = new HashMap<>();
-        all().forEach(entry -> found.put(new Key(entry), entry.rivals()));
+        all().forEach(entry -> found.put(new Key(entry), withoutPreferredFiles(entry)));
         Set<Key> present = allOffered().stream().map(Offered::key).collect(Collectors.toSet());
         requests.values().stream()
                 .flatMap(List::stream)
                 .flatMap(request -> request.routes().hosts().stream())
                 .distinct()
-                .forEach(host -> byRoute(claims.at(host)).forEach(inOrder -> addClaimants(inOrder, present, found)));
+                .forEach(host ->
+                        byRoute(claims.bySeniority(host)).forEach(inOrder -> addClaimants(inOrder, present, found)));
         found.forEach((key, rivals) -> {
             RegisteredApplication application = applications.get(key.name());
             setRivals(key, application == null ? rivals : withOffers(rivals, key, application), now);
         });
+    }
+
+    /**
+     * Returns the rivals of a container, except the application files of its own machine. Such a file wins the route,
+     * even if it was recorded as waiting by an older release or before it moved to that machine.
+     */
+    private Rivals withoutPreferredFiles(ClosedPath entry) {
+        Rivals rivals = entry.rivals();
+        for (String rival : rivals.waitingApplications()) {
+            if (claims.prefersFile(rival, entry.name(), entry.rights())) {
+                rivals = rivals.withoutWaiting(rival);
+            }
+        }
+        return rivals;
     }
 
     /**

@@ -3,13 +3,16 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.membership.Claims;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Says which of a backend's applications are defined in files and which by container labels. If both kinds request the
  * same route, the file wins. Both maps are keyed by application name, and hold the rights of the tenant or operator
  * that runs it.
+ *
+ * @param hosts the hosts that the containers request
  */
-record FilePriority(Map<String, Claims> files, Map<String, Claims> containers) {
+record FilePriority(Map<String, Claims> files, Map<String, Claims> containers, Set<String> hosts) {
     boolean isFile(Claimant claimant) {
         return isAmong(files, claimant);
     }

@@ -145,9 +145,6 @@ final class OfferIntake {
     /**
      * Gives an application defined in a file priority over a container on the same backend, if both request the same
      * route.
-     *
-     * <p>Normally the first to request a route keeps it. A restarted backend announces its files first, so without this
-     * rule a restart could move the route from the container to the file.
      */
     private void putFilesBeforeContainers(String source, Map<String, List<Application>> byName) {
         Map<String, Claims> files = new HashMap<>();
@@ -162,9 +159,8 @@ final class OfferIntake {
                 files.put(name, offer.rights());
             }
         });
-        if (!files.isEmpty() && !containers.isEmpty()) {
-            applications.claims().preferFiles(new FilePriority(files, containers), hosts);
-        }
+        boolean hasBoth = !files.isEmpty() && !containers.isEmpty();
+        applications.claims().setFilePriority(source, hasBoth ? new FilePriority(files, containers, hosts) : null);
     }
 
     /**

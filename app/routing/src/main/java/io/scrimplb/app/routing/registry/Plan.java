@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,6 +103,15 @@ public final class Plan {
 
     List<Route> routesOf(String application) {
         return routes.of(application);
+    }
+
+    AssignedRoutes routes() {
+        return routes;
+    }
+
+    /** Returns a supplier of the text for {@link Registry#restoreClaims}. Any thread may call the supplier. */
+    public Supplier<String> claimsToSave() {
+        return applications.claims()::toText;
     }
 
     ProxySpec spec() {

@@ -321,6 +321,11 @@ public final class Planner {
             applications.remove(backend.handle(), false);
         }
         boolean changed = applications.expire(policy.retention().rememberFor(), now) | useFreedRoom();
+        Optional<Uptime> claimsEnd = restoredClaimsEnd();
+        if (claimsEnd.isPresent() && now.hasReached(claimsEnd.get())) {
+            applications.claims().forgetRestored();
+            changed = true;
+        }
         return changed || sources != before || (previous != null && previous.isOutdated(now));
     }
 
@@ -345,6 +350,13 @@ public final class Planner {
                                 endpoint -> isLongAgo(applications.unreachable().get(endpoint)));
     }
 
+    /** Returns when the applications of the previous run that have not returned lose their positions in the queues. */
+    private Optional<Uptime> restoredClaimsEnd() {
+        return applications.claims().hasRestored()
+                ? Optional.of(Uptime.START.plus(policy.retention().rememberFor()))
+                : Optional.empty();
+    }
+
     private boolean isLongAgo(@Nullable Uptime time) {
         return time != null && now.hasReached(time.plus(policy.retention().rememberFor()));
     }
@@ -353,6 +365,7 @@ public final class Planner {
     Optional<Uptime> nextDeadline() {
         return Uptime.earliest(
                 sources.away().stream().map(MemberSource::deadline).min(Comparator.naturalOrder()),
+                restoredClaimsEnd(),
                 applications.deadline(policy.retention().rememberFor()),
                 previous == null ? Optional.empty() : previous.deadline());
     }

@@ -40,6 +40,8 @@ final class PortUsage {
     private Route.Kind use = Route.Kind.HTTP;
     /** The application whose request decided which protocol the port speaks, or null if the port is unused. */
     private @Nullable Claimant holder;
+    /** The claim of a former holder that has returned. It gets the port back as soon as its request is admitted. */
+    private @Nullable RouteClaim returned;
 
     /**
      * Why the load balancer needs this port itself (for DNS or HTTP/3), or empty if it does not. A reserved port is not
@@ -62,6 +64,7 @@ final class PortUsage {
         copy.passedOn.addAll(passedOn);
         copy.use = use;
         copy.holder = holder;
+        copy.returned = returned;
         copy.reserved = reserved;
         return copy;
     }
@@ -136,7 +139,55 @@ final class PortUsage {
         }
     }
 
+    /**
+     * Switches the port and {@code host} back to the protocol of an application that held them before a restart. An
+     * application of a higher rank is never affected. The caller must settle the host and the port afterwards.
+     *
+     * @param claims all claims on the host in order of priority
+     */
+    void giveBack(String host, RouteClaim claim, List<RouteClaim> claims) {
+        Claimant.Rank rank = claim.claimant().rank();
+        if (holder == null || rank.compareTo(holder.rank()) <= 0) {
+            returned = claim;
+        }
+        for (RouteClaim other : claims) {
+            if (other.port() == number && other.claimant().rank().compareTo(rank) < 0) {
+                return;
+            }
+        }
+        if (claim.kind() == Route.Kind.PASSTHROUGH) {
+            passedOn.add(host);
+        } else {
+            passedOn.remove(host);
+        }
+    }
+
+    /** Returns whether the two kinds of route compete for this port, even if their hosts differ. */
+    boolean excludes(Route.Kind kind, Route.Kind other) {
+        return kind != Route.Kind.UDP && other != Route.Kind.UDP && useFor(kind) != useFor(other);
+    }
+
+    /** Returns whether the port currently speaks the protocol that {@code kind} needs. */
+    boolean suits(Route.Kind kind) {
+        return isInUseAs(useFor(kind));
+    }
+
+    private Route.Kind useFor(Route.Kind kind) {
+        return kind == Route.Kind.PASSTHROUGH && policy.tls().terminates(number) ? Route.Kind.HTTP : kind;
+    }
+
     private void decide(Map<Route.Kind, Claimant> firsts) {
+        if (returned != null) {
+            Claimant admitted = firsts.get(returned.kind());
+            if (!claimants(returned.kind()).containsKey(returned.claimant())) {
+                returned = null;
+            } else if (admitted != null
+                    && admitted.rank() == returned.claimant().rank()) {
+                use = useFor(returned.kind());
+                holder = admitted;
+                returned = null;
+            }
+        }
         Route.Kind best = Route.Kind.HTTP;
         Claimant first = firstOf(best, firsts);
         for (Route.Kind other : Route.Kind.values()) {
@@ -224,62 +275,70 @@ final class PortUsage {
     /**
      * Lets an application defined in a file win a protocol conflict against containers on the same backend. For
      * example, if a container uses this port for raw TCP and a file requests it for HTTP, the port switches to HTTP.
-     * Each of the {@code hosts} can likewise switch between TLS termination and passthrough.
+     * Each of the containers' hosts can likewise switch between TLS termination and passthrough.
      *
-     * @return whether anything has changed
+     * @param absent counted as if they were present, so that a file gains nothing from another application's restart
      */
-    boolean preferFiles(FilePriority priority, Set<String> hosts, Function<String, List<RouteClaim>> claimsAt) {
-        boolean changed = isInUse() && !policy.isHttpOnly(port) && changeUse(priority);
-        if (decrypts()) {
-            for (String host : hosts) {
-                changed |= changeUse(priority, host, claimsAt.apply(host));
+    void preferFiles(FilePriority priority, Function<String, List<RouteClaim>> claimsAt, AbsentClaims absent) {
+        if (isInUse() && !policy.isHttpOnly(port)) {
+            changeUse(priority, absent);
+        }
+        if (policy.tls().terminates(number)) {
+            for (String host : priority.hosts()) {
+                changeUse(priority, host, claimsAt.apply(host), absent);
             }
         }
-        return changed;
     }
 
-    private boolean changeUse(FilePriority priority) {
+    private void changeUse(FilePriority priority, AbsentClaims absent) {
         List<Claimant> served = new ArrayList<>();
         TreeMap<Claimant, Route.Kind> waiting = new TreeMap<>();
         byKind.forEach((kind, claimants) -> {
-            Route.Kind needed =
-                    kind == Route.Kind.PASSTHROUGH && policy.tls().terminates(number) ? Route.Kind.HTTP : kind;
             for (Claimant claimant : claimants.keySet()) {
-                if (needed == use) {
+                if (suits(kind)) {
                     served.add(claimant);
                 } else if (!priority.isContainer(claimant)) {
-                    waiting.put(claimant, needed);
+                    waiting.put(claimant, useFor(kind));
                 }
             }
         });
-        if (waiting.isEmpty() || !priority.displaces(waiting.firstKey(), served)) {
-            return false;
+        if (!waiting.isEmpty()
+                && priority.displaces(waiting.firstKey(), served)
+                && !awaitsThirdParty(priority, waiting.firstKey(), absent.all())) {
+            use = waiting.firstEntry().getValue();
+            settle();
         }
-        use = waiting.firstEntry().getValue();
-        settle();
-        return true;
     }
 
-    private boolean changeUse(FilePriority priority, String host, List<RouteClaim> claims) {
+    private void changeUse(FilePriority priority, String host, List<RouteClaim> claims, AbsentClaims absent) {
         List<Claimant> served = new ArrayList<>();
         List<Claimant> waiting = new ArrayList<>();
         for (RouteClaim claim : claims) {
             if (claim.port() != number || claim.kind().takesWholePort()) {
                 continue;
             }
-            if (forwards(claim.kind(), host)) {
+            if (passedOn.contains(host) == (claim.kind() == Route.Kind.PASSTHROUGH)) {
                 served.add(claim.claimant());
             } else if (!priority.isContainer(claim.claimant())) {
                 waiting.add(claim.claimant());
             }
         }
-        if (waiting.isEmpty() || !priority.displaces(waiting.get(0), served)) {
-            return false;
-        }
-        if (!passedOn.remove(host)) {
+        if (!waiting.isEmpty()
+                && priority.displaces(waiting.get(0), served)
+                && !awaitsThirdParty(priority, waiting.get(0), absent.at(host))
+                && !passedOn.remove(host)) {
             passedOn.add(host);
         }
-        return true;
+    }
+
+    /** Returns whether an absent application of another machine, not outranked by {@code file}, claims this port. */
+    private boolean awaitsThirdParty(FilePriority priority, Claimant file, List<AbsentClaims.Entry> absent) {
+        return absent.stream()
+                .filter(entry -> entry.claim().listenPort().equals(port))
+                .map(entry -> entry.claim().claimant())
+                .anyMatch(other -> other.rank().compareTo(file.rank()) <= 0
+                        && !priority.isContainer(other)
+                        && !priority.isFile(other));
     }
 
     /** Returns the application that receives all traffic on this port, if any. */

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -75,6 +76,8 @@ public final class Registry {
 
     private Runnable closedPathsListener = () -> {};
     private long closedPathsRevision;
+    private @Nullable Consumer<Plan> claimsListener;
+    private @Nullable AssignedRoutes reportedRoutes;
 
     private Predicate<MemberFacts> admitted = facts -> true;
     private boolean leasesRestored;
@@ -126,6 +129,7 @@ public final class Registry {
         rollouts.apply(next.rollouts());
         planner = new Planner(next);
         plan = next;
+        reportClaims(next);
         Set<InetSocketAddress> away = new HashSet<>();
         sources()
                 .away()
@@ -134,6 +138,30 @@ public final class Registry {
         reachability.follow(away, applications().neededEndpoints(), next.time().uptime());
         record(applications().setUnreachable(reachability.unreachable()));
         return next;
+    }
+
+    private void reportClaims(Plan next) {
+        // While the routes of tenants are withheld, the plan does not show which tenant holds a port.
+        if (claimsListener != null
+                && next.routes() != reportedRoutes
+                && !(next.policy().limitedWait() && applications().claims().hasLimitedClaims())) {
+            reportedRoutes = next.routes();
+            claimsListener.accept(next);
+        }
+    }
+
+    /** @param listener receives each plan whose {@link Plan#claimsToSave} may have changed */
+    public void onClaimsChanged(Consumer<Plan> listener) {
+        claimsListener = listener;
+    }
+
+    /**
+     * Restores the order in which applications claimed their routes in the previous run. Must be called before any
+     * application is added. If the text is damaged, a runtime exception is thrown and nothing is restored.
+     */
+    public boolean restoreClaims(String text) {
+        applications().claims().restore(text);
+        return record(true);
     }
 
     /**

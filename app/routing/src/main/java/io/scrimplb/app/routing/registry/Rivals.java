@@ -5,6 +5,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.routing.rollout.RolloutState;
 import io.scrimplb.membership.Claims;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -189,6 +190,12 @@ public record Rivals(
 
     Rivals withWaiting(String rival) {
         return earlier.contains(rival) ? this : with(new Named(rival));
+    }
+
+    Rivals withoutWaiting(String rival) {
+        List<Rival> others = new ArrayList<>(waiting);
+        others.remove(new Named(rival));
+        return new Rivals(others, earlier, containers);
     }
 
     Rivals withEarlier(String rival) {

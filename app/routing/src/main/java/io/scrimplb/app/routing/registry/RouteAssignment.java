@@ -143,6 +143,9 @@ final class RouteAssignment {
                         port.number(),
                         new EarlierRoutes(port.number(), before.getOrDefault(port.number(), List.of()))));
         assignment.settlePorts();
+        claims.preferProtocolsOfFiles();
+        // A tenant's file may have changed the protocol of a port, which then needs a new holder.
+        assignment.settlePorts();
         claims.hosts().forEach(assignment::assign);
         Stream.concat(assignment.logins.hosts().stream(), tokens.domains().stream())
                 .filter(host -> !claims.hosts().containsKey(host) && !assignment.console.equals(Optional.of(host)))
@@ -258,7 +261,7 @@ final class RouteAssignment {
      */
     private void settlePorts() {
         Map<ListenPort, List<RouteClaim>> admitted = new HashMap<>();
-        if (claims.ports().values().stream().anyMatch(PortUsage::hasLimitedClaims)) {
+        if (claims.hasLimitedClaims()) {
             claims.hosts()
                     .forEach((host, onHost) -> onHost.stream()
                             .filter(claim -> claim.claimant().rank().limited()
@@ -298,8 +301,9 @@ final class RouteAssignment {
         Map<PortPath, String> holders = new HashMap<>();
         List<RouteClaim> admitted =
                 onHost.stream().filter(claim -> refusal(host, claim).isEmpty()).toList();
-        if (admitted.size() < onHost.size()) {
-            // Rejected claims must not influence whether TLS is terminated for the host.
+        if (admitted.size() < onHost.size() && !limitedWait) {
+            // Rejected claims must not influence whether TLS is terminated for the host. Claims that only wait
+            // for the end of startup keep their influence.
             onHost.stream().map(claims::port).distinct().forEach(port -> port.settle(host, admitted));
         }
         for (RouteClaim claim : onHost) {

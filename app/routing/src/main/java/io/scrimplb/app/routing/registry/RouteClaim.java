@@ -11,6 +11,10 @@ import java.util.List;
  *     requests
  */
 record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claimant) {
+    RouteClaim withPaths(List<String> others) {
+        return new RouteClaim(port, kind, others, claimant);
+    }
+
     ListenPort listenPort() {
         return ListenPort.of(port, kind);
     }
@@ -23,6 +27,21 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
         return listenPort().equals(other.listenPort())
                 && claimant.rank() == other.claimant.rank()
                 && claimant.rights().equals(other.claimant.rights());
+    }
+
+    /** Returns whether this claim stands for {@code former} now that the application has no endpoints. */
+    boolean remembers(RouteClaim former) {
+        return port == former.port
+                && kind == former.kind
+                && !former.claimant.rank().remembered()
+                && claimant.rank() == former.claimant.rank().whenGone()
+                && claimant.application().equals(former.claimant.application())
+                && claimant.rights().equals(former.claimant.rights());
+    }
+
+    /** Returns whether this claim has the same application and the same position in the queue as {@code former}. */
+    boolean resumes(RouteClaim former) {
+        return port == former.port && kind == former.kind && claimant.compareTo(former.claimant) == 0;
     }
 
     /**

@@ -85,6 +85,8 @@ class FilesBeforeContainersTest {
         cluster.announce("web", file("file", "TCP", PLAIN), container);
 
         assertThat(served(cluster)).containsExactly("container", "site");
+        assertRestartsChangeNothing(
+                TestCluster.httpAt(PLAIN, "site", "site.test"), file("file", "TCP", PLAIN), container);
     }
 
     @ParameterizedTest
@@ -97,20 +99,46 @@ class FilesBeforeContainersTest {
         cluster.announce("web", file("file", ofOthers, ENCRYPTED), container);
 
         assertThat(served(cluster)).hasSize(1).doesNotContain("waiting");
+        assertRestartsChangeNothing(file("waiting", ofOthers, ENCRYPTED), file("file", ofOthers, ENCRYPTED), container);
+    }
+
+    @Test
+    void aFileThatOlderStateRecordsAsWaitingWins() {
+        Application container = protectedContainer("HTTP", PLAIN);
+        ClosedPath saved =
+                start().backend("web", container).registry.closedPaths().get(0);
+        cluster.registry.mergeClosedPaths(List.of(new ClosedPath(
+                saved.name(), saved.rights(), saved.places(), 1, false, Rivals.NONE.withWaiting("file"))));
+
+        cluster.backend("web", file("file", "HTTP", PLAIN), container);
+
+        assertThat(served(cluster)).containsExactly("file");
+    }
+
+    private void assertRestartsChangeNothing(Application ofOther, Application... ofWeb) {
+        TestCluster webFirst = restart(cluster, ofWeb);
+        webFirst.registry.plan();
+        assertThat(served(webFirst.backend("other", ofOther))).isEqualTo(served(cluster));
+
+        TestCluster otherFirst = start().withStateOf(cluster).backend("other", ofOther);
+        otherFirst.registry.plan();
+        assertThat(served(otherFirst.backend("web", ofWeb))).isEqualTo(served(cluster));
     }
 
     private static TestCluster start() {
+        return start(new TestCluster());
+    }
+
+    /** Makes {@code started} terminate TLS on every port except 8081. */
+    static TestCluster start(TestCluster started) {
         var tls = new ListenerTlsPolicy(true, Set.of(PLAIN), OptionalInt.of(80), 443, true, false);
-        TestCluster started = new TestCluster();
         started.registry.policy(TestCluster.policy(
                 new ClaimPolicy(TestCluster.LISTEN_PORTS, List.of(), 443, ApplicationDefaults.BUILT_IN, tls)));
         return started;
     }
 
     private static TestCluster restart(TestCluster before, Application... applications) {
-        TestCluster next = start();
-        next.registry.mergeClosedPaths(before.registry.closedPaths());
-        return next.backend("web", applications);
+        return start().withStateOf(before).backend("web", applications);
     }
 
     private static Application file(String name, String kind, int port) {

@@ -171,6 +171,11 @@ class RegistryRoutingTest {
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / two", "8080 b.example.com / two");
         assertThat(cluster.problems()).isEmpty();
 
+        cluster.nextRun("web1", http("one", "a.example.com"));
+        assertThat(cluster.routes()).contains("8080 a.example.com / one");
+
+        cluster.die("web1");
+        cluster.pass(RegistryPolicy.Retention.defaults().rememberFor());
         cluster.backend("web3", http("one", "a.example.com"));
         assertThat(cluster.routes()).contains("8080 a.example.com / two");
     }

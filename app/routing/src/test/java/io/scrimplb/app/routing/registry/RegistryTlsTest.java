@@ -269,6 +269,11 @@ class RegistryTlsTest {
         assertThat(cluster.routes()).isEmpty();
 
         cluster.backend("web1", http("blog", "a.test"));
+        assertThat(cluster.routes()).containsExactly("443 a.test / blog");
+
+        cluster.die("web1");
+        cluster.pass(RegistryPolicy.Retention.defaults().rememberFor());
+        cluster.backend("web1", http("blog", "a.test"));
         assertThat(passthroughs()).containsExactly("443 a.test secret");
         assertThat(cluster.problems())
                 .singleElement()

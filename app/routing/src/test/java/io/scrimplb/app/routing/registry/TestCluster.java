@@ -76,13 +76,28 @@ public final class TestCluster {
     }
 
     TestCluster(List<String> allowedDomains, ApplicationQuota quota) {
+        this(allowedDomains, quota, Registry.LIMITED_WAIT);
+    }
 
+    private TestCluster(List<String> allowedDomains, ApplicationQuota quota, Duration uptime) {
         registry = new Registry(
                 policy(allowedDomains), clock, this::nanoTime, NO_CERTIFICATES, () -> hostAddresses, quota);
         self = member("lb", Role.LOAD_BALANCER);
         present.put("lb", self);
         see();
-        pass(Registry.LIMITED_WAIT);
+        pass(uptime);
+    }
+
+    /** Returns a cluster whose load balancer still withholds the routes of tenants. */
+    static TestCluster justStarted() {
+        return new TestCluster(List.of(), new ApplicationQuota(HEAP, 2), Duration.ZERO);
+    }
+
+    /** Loads the claims and closed paths that the load balancer of {@code before} would have saved. */
+    TestCluster withStateOf(TestCluster before) {
+        registry.restoreClaims(before.registry.plan().claimsToSave().get());
+        registry.mergeClosedPaths(before.registry.closedPaths());
+        return this;
     }
 
     public static RegistryPolicy policy(List<String> allowedDomains) {
@@ -244,7 +259,11 @@ public final class TestCluster {
     void nextRunJoins(String name) {
         Member before = everSeen.get(name);
         String id = String.format("%08x-0000", 0x1000 + everSeen.size());
-        everSeen.put(name + "-before", before);
+        Member older = everSeen.put(name + "-before", before);
+        if (older != null) {
+            // The map must grow with every run, because its size makes the ids unique.
+            everSeen.put(older.id(), older);
+        }
         everSeen.put(name, new Member(id, name, Role.BACKEND, before.address()));
         revisions.remove(name);
         joinBackends(name);
