@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -104,7 +105,7 @@ public final class Announcer implements Feature, MembershipEvents {
         this.audience = audience;
         this.addresses = addresses;
         this.local = local;
-        this.probe = new ApplicationProbe(addresses::of, this::located, Worker.named("probe"));
+        this.probe = new ApplicationProbe(addresses::of, this::located, Prober::probeAll, Worker.named("probe"));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
+import java.util.function.BiFunction;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.AddressText;
@@ -37,6 +38,7 @@ final class ApplicationProbe implements AutoCloseable {
 
     private final Function<Application, List<InetSocketAddress>> addresses;
     private final Consumer<Map<Application, InetSocketAddress>> located;
+    private final BiFunction<List<InetSocketAddress>, Duration, Map<InetSocketAddress, Prober.Result>> connector;
     private final Worker worker;
 
     // Accessed only on the worker thread.
@@ -50,11 +52,14 @@ final class ApplicationProbe implements AutoCloseable {
      * @param addresses returns the addresses on which an application might listen, in the order in which to try them
      * @param located receives the address at which each application last responded. For one that has never responded,
      *     it receives the first address tried
+     * @param connector makes the connection attempts; see {@link Prober#probeAll}
      */
     ApplicationProbe(
             Function<Application, List<InetSocketAddress>> addresses,
             Consumer<Map<Application, InetSocketAddress>> located,
+            BiFunction<List<InetSocketAddress>, Duration, Map<InetSocketAddress, Prober.Result>> connector,
             Worker worker) {
+        this.connector = connector;
         this.addresses = addresses;
         this.located = located;
         this.worker = worker;
@@ -160,10 +165,10 @@ final class ApplicationProbe implements AutoCloseable {
         return tried.size() == 1;
     }
 
-    private static Prober.Result probe(Application application, InetSocketAddress address) {
+    private Prober.Result probe(Application application, InetSocketAddress address) {
         if (application.protocol().usesTcp()) {
             return Objects.requireNonNull(
-                    Prober.probeAll(List.of(address), CONNECT_TIMEOUT).get(address));
+                    connector.apply(List.of(address), CONNECT_TIMEOUT).get(address));
         }
         return SocketTable.isUdpPortClosed(address) ? Prober.Result.REFUSED : Prober.Result.LISTENING;
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
+import java.util.ArrayList;
+import io.scrimplb.proxy.transport.Prober;
 import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,12 +15,19 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 final class ApplicationProbeTest {
+    /** Attempts are recorded where they are made, because the listening application never sees a probe. */
+    private final List<InetSocketAddress> attempts = new ArrayList<>();
+
+    private Map<InetSocketAddress, Prober.Result> connect(List<InetSocketAddress> addresses, Duration limit) {
+        attempts.addAll(addresses);
+        return Prober.probeAll(addresses, limit);
+    }
+
     @Test
     @EnabledOnOs(OS.LINUX)
     void anApplicationThatRetreatsToLoopbackIsFollowed() throws IOException {
@@ -28,7 +37,7 @@ final class ApplicationProbeTest {
         InetSocketAddress loopback = new InetSocketAddress("127.0.0.1", port);
         Map<Application, InetSocketAddress> located = new HashMap<>();
         ManualWorker worker = new ManualWorker();
-        try (ApplicationProbe probe = new ApplicationProbe(asked -> List.of(outer, loopback), located::putAll, worker);
+        try (ApplicationProbe probe = new ApplicationProbe(asked -> List.of(outer, loopback), located::putAll, this::connect, worker);
                 ServerSocketChannel second = ServerSocketChannel.open()) {
             try (ServerSocketChannel first = ServerSocketChannel.open()) {
                 first.bind(outer);
@@ -44,31 +53,26 @@ final class ApplicationProbeTest {
     }
 
     @Test
-    void anApplicationThatStartsLaterIsFoundWhereItListensAndThenLeftAlone() throws IOException {
+    void anApplicationThatStartsLaterIsFoundWhereItListensWithOneConnectionAttempt() throws IOException {
         int port = RefusingAddress.portForLater();
         Application blog = reachedAt(port, "blog");
-        AtomicInteger lookups = new AtomicInteger();
+        InetSocketAddress outer = new InetSocketAddress("127.0.0.5", port);
         InetSocketAddress loopback = new InetSocketAddress("127.0.0.1", port);
         Map<Application, InetSocketAddress> located = new HashMap<>();
         ManualWorker worker = new ManualWorker();
         try (ApplicationProbe probe = new ApplicationProbe(
-                        asked -> {
-                            lookups.incrementAndGet();
-                            return List.of(new InetSocketAddress("127.0.0.5", port), loopback);
-                        },
-                        located::putAll,
-                        worker);
+                        asked -> List.of(outer, loopback), located::putAll, this::connect, worker);
                 ServerSocketChannel application = ServerSocketChannel.open()) {
             probe.check(List.of(blog), false);
             worker.runDue();
             application.bind(loopback);
+            attempts.clear();
 
             worker.advance(Duration.ofSeconds(1));
 
             assertThat(located).containsExactly(Map.entry(blog, loopback));
-            lookups.set(0);
             worker.advance(Duration.ofMinutes(1));
-            assertThat(lookups).hasValue(0);
+            assertThat(attempts).containsExactly(outer, loopback);
         }
     }
 }
