@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.health;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Detects endpoints whose workers are blocked by idle keep-alive connections. Some servers, such as Python's {@code
  * HTTPServer}, accept a new connection only after the previous one has closed.
@@ -7,7 +9,11 @@ package io.scrimplb.proxy.health;
  * <p>As a test, the proxy closes an idle connection while a new connection is waiting for its first response. If the
  * response then arrives, the idle connection was probably blocking a worker.
  *
- * <p>The first positive test is ignored, because it may be a coincidence. Each further one turns keep-alive off
+ * <p>The test is conclusive if the response follows the close within the endpoint's normal response time, and no other
+ * request was slow in the meantime. From then on, an idle connection is closed as soon as a request needs another
+ * connection. This prevents further stalls, but still lets consecutive requests share a connection.
+ *
+ * <p>Keep-alive stays on after the first positive test, because it may be a coincidence. Each further one turns keep-alive off
  * temporarily, for a growing number of responses. If the endpoint ever proves that it can serve several connections at
  * once, keep-alive stays on permanently.
  *
@@ -28,6 +34,9 @@ public final class BlockedWorkerDetector {
 
     /** How long an endpoint remains suspected of having blocked workers. */
     private static final long SUSPICION_NANOS = 600_000_000_000L;
+
+    /** The time allowed for a worker to notice that its connection was closed and to accept the next connection. */
+    private static final long ACCEPT_NANOS = 15_000_000L;
 
     // Each time that an idle connection appears to have blocked the endpoint, keep-alive is turned off for longer: for
     // 0, 16, 256 and finally 4,096 responses.
@@ -52,13 +61,21 @@ public final class BlockedWorkerDetector {
     // These times are 0 until the event first happens.
     private volatile long waitingNanos;
     private volatile long suspectedNanos;
+    private volatile long conclusiveNanos;
     private volatile long newConnectionServedNanos;
+
+    /** The time of the last slow response or unsuccessful test. Both suggest that the endpoint is simply slow. */
+    private volatile long slownessSeenNanos;
+
+    /** The response time of the last request that was not slow. */
+    private volatile long normalResponseNanos;
 
     private volatile Relief relief = Relief.NONE;
     private volatile boolean concurrent;
     private volatile boolean checkTimedOut;
     private volatile int remainingCloses;
     private volatile int nextPenalty;
+    private volatile @Nullable Runnable idleCloser;
 
     /** Records that a new connection is still waiting for its response. */
     public void waiting(long nowNanos) {
@@ -77,6 +94,23 @@ public final class BlockedWorkerDetector {
         if (mayLackWorkers(nowNanos)) {
             remainingCloses = MAX_PENALTY;
         }
+    }
+
+    /** Records the arrival of the response to a request that was sent at {@code askedNanos}. */
+    public void responded(long askedNanos, long nowNanos) {
+        if (concurrent) {
+            return;
+        }
+        if (nowNanos - askedNanos < WAIT_NANOS) {
+            normalResponseNanos = nowNanos - askedNanos;
+            return;
+        }
+        boolean followsClose = relief == Relief.GRANTED && nowNanos - suspectedNanos <= normalResponseNanos + ACCEPT_NANOS;
+        boolean mayBeSlow = slownessSeenNanos != 0 && slownessSeenNanos - askedNanos > 0;
+        if (followsClose && !mayBeSlow) {
+            conclusiveNanos = nowNanos;
+        }
+        slownessSeenNanos = nowNanos;
     }
 
     /** Records that the response has arrived on a connection that was reported as {@link #waiting}. */
@@ -122,6 +156,10 @@ public final class BlockedWorkerDetector {
         if (!isWaiting(nowNanos)) {
             return false;
         }
+        if (relief == Relief.GRANTED) {
+            // The previous close did not help.
+            slownessSeenNanos = nowNanos;
+        }
         suspectedNanos = nowNanos;
         relief = Relief.GRANTED;
         if (checkTimedOut) {
@@ -148,6 +186,11 @@ public final class BlockedWorkerDetector {
             remainingCloses = remaining - 1;
             return true;
         }
+        if (!alone && hasSingleWorker(nowNanos)) {
+            // Requests are competing for the worker, so the next few connections are not worth keeping either.
+            remainingCloses = PENALTY_FACTOR;
+            return true;
+        }
         if (isWaiting(nowNanos) && relief == Relief.NONE) {
             relief = Relief.POSTPONED;
             return false;
@@ -159,6 +202,24 @@ public final class BlockedWorkerDetector {
         // Check now whether to close the connection. A busy client may reuse it so quickly that the periodic check of
         // the pool never finds it idle.
         return shouldCloseIdle(nowNanos);
+    }
+
+    /** Returns whether a recent test was conclusive and has not been disproved. */
+    public boolean hasSingleWorker(long nowNanos) {
+        return !concurrent && conclusiveNanos != 0 && nowNanos - conclusiveNanos < SUSPICION_NANOS;
+    }
+
+    /** Sets the task that closes the connection which occupies the single worker. Any event loop may run the task. */
+    public void setIdleCloser(Runnable closer) {
+        idleCloser = closer;
+    }
+
+    /** Frees the single worker for a new connection. Does nothing for other endpoints. */
+    public void freeSingleWorker(long nowNanos) {
+        Runnable closer = idleCloser;
+        if (closer != null && hasSingleWorker(nowNanos)) {
+            closer.run();
+        }
     }
 
     private boolean isWaiting(long nowNanos) {

@@ -341,6 +341,7 @@ public final class Attempt {
         Endpoint endpoint = current;
         if (endpoint != null) {
             status = responseStatus;
+            endpoint.state().blockedWorker().responded(askedNanos, loop.now());
             if (awaitedWorker != null && awaitedWorker == endpoint.state().blockedWorker()) {
                 awaitedWorker.waitEnded();
             }

@@ -141,7 +141,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
                 if (shouldMakeRoom(endpoint, pool, nowNanos)) {
                     closeOldest(pool);
                 }
-                return null;
+                break;
             }
             C found = pool.remove(index);
             count(found, -1);
@@ -152,7 +152,17 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             }
             found.close();
         }
+        endpoint.blockedWorker().freeSingleWorker(nowNanos);
         return null;
+    }
+
+    /** Closes an idle connection that would block a new connection, which may belong to another event loop. */
+    private void closeBlocking(EndpointState endpoint) {
+        List<C> pool = pools.get(endpoint);
+        if (pool != null && !pool.isEmpty() && unwanted < MAX_UNWANTED) {
+            unwanted++;
+            closeOldest(pool);
+        }
     }
 
     /**
@@ -202,6 +212,10 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             worker.servedAgain(connection.idleSinceNanos());
         } else {
             worker.servedNew(nowNanos);
+        }
+        if (worker.hasSingleWorker(nowNanos)) {
+            // Do this before counting the requests in flight, so that no request can start unnoticed in between.
+            worker.setIdleCloser(() -> loop.executor().execute(() -> closeBlocking(endpoint)));
         }
         if (!pool.isEmpty()) {
             worker.servesSeveral();

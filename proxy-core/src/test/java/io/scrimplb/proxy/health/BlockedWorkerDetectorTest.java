@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.health;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Stream;
@@ -20,6 +23,46 @@ final class BlockedWorkerDetectorTest {
             closed++;
         }
         return closed;
+    }
+
+    private static long at(int millis) {
+        return NOW + millis * 1_000_000L;
+    }
+
+    private void closeIdleAt(int millis) {
+        detector.waiting(at(millis));
+        assertThat(detector.shouldCloseIdle(at(millis))).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "a quick single worker, 2, 503, true",
+        "a slower single worker, 100, 605, true",
+        "a slow request that ends long after the close, 2, 550, false",
+        "two overlapping slow requests of which one ends right after the close, 400, 503, false"
+    })
+    void oneStallIsEnoughOnlyIfTheCloseClearlyEndedIt(String scenario, int firstMillis, int secondMillis, boolean conclusive) {
+        detector.responded(at(0), at(firstMillis));
+        closeIdleAt(500);
+        detector.responded(at(1), at(secondMillis));
+        detector.waitEnded();
+
+        AtomicBoolean idleClosed = new AtomicBoolean();
+        detector.setIdleCloser(() -> idleClosed.set(true));
+        detector.freeSingleWorker(at(700));
+        assertThat(idleClosed.get()).as(scenario).isEqualTo(conclusive);
+        assertThat(detector.shouldCloseAfterResponse(true, at(700))).isFalse();
+        assertThat(detector.shouldCloseAfterResponse(false, at(700))).isEqualTo(conclusive);
+    }
+
+    @Test
+    void aResponseThatFollowsOnlyTheSecondCloseIsNotConclusive() {
+        closeIdleAt(250);
+        closeIdleAt(500);
+        detector.responded(at(0), at(501));
+        detector.waitEnded();
+
+        assertThat(detector.hasSingleWorker(at(501))).isFalse();
     }
 
     @Test
