@@ -223,7 +223,10 @@ final class MemberConnection {
     /** Tells the peer why it is refused, and closes the connection. */
     void refuse(RefusalReason reason, String detail) {
         if (!closed()) {
-            report("refused: " + reason.label());
+            // A load balancer normally finds its own address among the seeds.
+            if (reason != RefusalReason.ITSELF) {
+                report("refused: " + reason.label());
+            }
             closeAfter(new ControlMessage.Refused(reason, detail));
         }
     }

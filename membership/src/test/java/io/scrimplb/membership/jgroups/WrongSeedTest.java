@@ -52,6 +52,17 @@ class WrongSeedTest extends ClusterTest {
     }
 
     @Test
+    void aMemberThatReachesItselfThroughAnotherAddressReportsNoRefusal() throws Exception {
+        Node backend = backend("web-1");
+        try (Relay nat = new Relay(backend.membership().view().self().address(), Relay::asItIs)) {
+            seeds.publish(nat.address());
+            await().until(() -> backend.told().troubles.stream().anyMatch(line -> line.contains("belongs to this backend itself")));
+
+            assertThat(backend.membership().stats().refusedConnections()).isZero();
+        }
+    }
+
+    @Test
     void seedsWithTheSameProblemAreLoggedInOneLine() throws Exception {
         seeds.publish(new Seed("one.invalid", 9999, null));
         seeds.publish(new Seed("two.invalid", 9999, null));
