@@ -56,7 +56,8 @@ class WrongSeedTest extends ClusterTest {
         Node backend = backend("web-1");
         try (Relay nat = new Relay(backend.membership().view().self().address(), Relay::asItIs)) {
             seeds.publish(nat.address());
-            await().until(() -> backend.told().troubles.stream().anyMatch(line -> line.contains("belongs to this backend itself")));
+            await().until(() ->
+                    backend.told().troubles.stream().anyMatch(line -> line.contains("belongs to this backend itself")));
 
             assertThat(backend.membership().stats().refusedConnections()).isZero();
         }

@@ -105,7 +105,8 @@ public final class BlockedWorkerDetector {
             normalResponseNanos = nowNanos - askedNanos;
             return;
         }
-        boolean followsClose = relief == Relief.GRANTED && nowNanos - suspectedNanos <= normalResponseNanos + ACCEPT_NANOS;
+        boolean followsClose =
+                relief == Relief.GRANTED && nowNanos - suspectedNanos <= normalResponseNanos + ACCEPT_NANOS;
         boolean mayBeSlow = slownessSeenNanos != 0 && slownessSeenNanos - askedNanos > 0;
         if (followsClose && !mayBeSlow) {
             conclusiveNanos = nowNanos;

@@ -1,12 +1,12 @@
 package io.scrimplb.proxy.health;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class BlockedWorkerDetectorTest {
     private static final long NOW = 1_000;
@@ -41,7 +41,8 @@ final class BlockedWorkerDetectorTest {
         "a slow request that ends long after the close, 2, 550, false",
         "two overlapping slow requests of which one ends right after the close, 400, 503, false"
     })
-    void oneStallIsEnoughOnlyIfTheCloseClearlyEndedIt(String scenario, int firstMillis, int secondMillis, boolean conclusive) {
+    void oneStallIsEnoughOnlyIfTheCloseClearlyEndedIt(
+            String scenario, int firstMillis, int secondMillis, boolean conclusive) {
         detector.responded(at(0), at(firstMillis));
         closeIdleAt(500);
         detector.responded(at(1), at(secondMillis));

@@ -8,8 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,6 +88,40 @@ class VirtualIpIT {
         fail(killed, "is killed", () -> processes.get(killed).kill());
         // Also shows that the jar has all the classes for signed updates.
         elsewhere.await(ZONE, address(other(killed)));
+    }
+
+    @Test
+    void theHolderNeverLosesAnIpv6AddressWhileAnnouncingIt() throws Exception {
+        List<String> command = new ArrayList<>(fabric.on("lb1"));
+        command.addAll(List.of("ip", "-6", "-oneline", "monitor", "address"));
+        Path events = directory.resolve("address-events");
+        Process monitor =
+                new ProcessBuilder(command).redirectOutput(events.toFile()).start();
+        try {
+            start("lb1");
+            Waiting.until(
+                    "both announcements of a takeover",
+                    () -> Files.readString(events).split("Deleted", -1).length > 2);
+        } finally {
+            monitor.destroy();
+        }
+
+        Set<String> interfaces = new HashSet<>();
+        List<String> changes = Files.readAllLines(events).stream()
+                .filter(line -> line.contains(VIRTUAL6 + "/"))
+                .toList();
+        assertThat(changes).isNotEmpty();
+        for (String change : changes) {
+            String[] words = change.split(" +", -1);
+            if (words[0].equals("Deleted")) {
+                interfaces.remove(words[2]);
+            } else {
+                interfaces.add(words[1]);
+            }
+            assertThat(interfaces)
+                    .as("interfaces with the address after %s", change)
+                    .isNotEmpty();
+        }
     }
 
     static Stream<String> clientNetworks() {

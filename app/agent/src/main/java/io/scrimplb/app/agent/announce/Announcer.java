@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -23,6 +22,7 @@ import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.proxy.transport.Prober;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -1,17 +1,17 @@
 package io.scrimplb.app.agent.announce;
 
-import java.util.ArrayList;
-import io.scrimplb.proxy.transport.Prober;
 import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.membership.Application;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,8 @@ final class ApplicationProbeTest {
         InetSocketAddress loopback = new InetSocketAddress("127.0.0.1", port);
         Map<Application, InetSocketAddress> located = new HashMap<>();
         ManualWorker worker = new ManualWorker();
-        try (ApplicationProbe probe = new ApplicationProbe(asked -> List.of(outer, loopback), located::putAll, this::connect, worker);
+        try (ApplicationProbe probe = new ApplicationProbe(
+                        asked -> List.of(outer, loopback), located::putAll, this::connect, worker);
                 ServerSocketChannel second = ServerSocketChannel.open()) {
             try (ServerSocketChannel first = ServerSocketChannel.open()) {
                 first.bind(outer);

@@ -2,6 +2,8 @@ package io.scrimplb.app.fleet.vip;
 
 import io.scrimplb.app.core.process.program.Program;
 import io.scrimplb.app.fleet.config.VirtualIpConfig.Address;
+import io.scrimplb.seed.address.HostAddresses;
+import io.scrimplb.seed.io.IpLiteral;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.Inet6Address;
@@ -22,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each address has a short lifetime and is renewed continually, so the kernel removes it if this process is killed
  * or hangs.
+ *
+ * <p>An IPv6 address is also assigned to the loopback interface, so that the host keeps it during {@link #advertise}.
  */
 final class KernelAddresses {
     private static final long LIFETIME_SECONDS = 2;
@@ -36,6 +40,8 @@ final class KernelAddresses {
 
     private final List<Address> addresses;
     private final String device;
+    private final boolean loopbackHasIpv6 =
+            IpLiteral.parse("::1").filter(HostAddresses::has).isPresent();
     /**
      * The virtual IPv6 addresses that need no route of their own, because the interface already has a regular address
      * in the same network.
@@ -142,9 +148,7 @@ final class KernelAddresses {
         stopRenewing();
         findRoutes();
         Program ip = batch();
-        for (Address address : addresses) {
-            ip.say(replace(address, seconds, false));
-        }
+        assign(ip, seconds);
         ip.finish(LONGEST);
     }
 
@@ -180,15 +184,23 @@ final class KernelAddresses {
             ip = batch();
             renewals = ip;
         }
+        assign(ip, LIFETIME_SECONDS);
+    }
+
+    private void assign(Program ip, long seconds) throws IOException {
         for (Address address : addresses) {
-            ip.say(replace(address, LIFETIME_SECONDS, false));
+            if (isIpv6(address) && loopbackHasIpv6) {
+                ip.say("address replace " + onLoopback(address) + " valid_lft " + seconds
+                        + " preferred_lft 0 nodad noprefixroute");
+            }
+            ip.say(replace(address, seconds, false));
         }
     }
 
     /**
      * Tells the network that the virtual IPv6 addresses are on this host (RFC 4861, 7.2.6). The kernel sends such an
      * advertisement only when an address is added without the {@code nodad} flag, so each address is deleted and added
-     * again that way.
+     * again that way. Meanwhile, its copy on the loopback interface keeps sending and receiving packets.
      */
     void advertise() throws IOException {
         renew();
@@ -212,12 +224,19 @@ final class KernelAddresses {
     void remove() {
         stopRenewing();
         for (Address address : addresses) {
-            try {
-                Program.run(List.of(("ip " + delete(address)).split(" ", -1)), LONGEST);
-            } catch (IOException e) {
-                // Ignore the failure. The address is no longer being renewed, so the kernel removes it within two
-                // seconds anyway.
+            tryToDelete(delete(address));
+            if (isIpv6(address)) {
+                tryToDelete("address delete " + onLoopback(address));
             }
+        }
+    }
+
+    private static void tryToDelete(String command) {
+        try {
+            Program.run(List.of(("ip " + command).split(" ", -1)), LONGEST);
+        } catch (IOException e) {
+            // Ignore the failure. The address is no longer being renewed, so the kernel removes it within two
+            // seconds anyway.
         }
     }
 
@@ -252,6 +271,10 @@ final class KernelAddresses {
 
     private String delete(Address address) {
         return "address delete " + address + " dev " + device;
+    }
+
+    private static String onLoopback(Address address) {
+        return ip(address) + "/128 dev lo";
     }
 
     private static String ip(Address address) {
