@@ -206,10 +206,10 @@ final class LinkMonitor {
     }
 
     /**
-     * Pings a member that has missed a heartbeat. The connection's idle time alone would trigger the ping too late, because handshakes
+     * Pings a member that has left a heartbeat or several probes unanswered. The connection's idle time alone would trigger the ping too late, because handshakes
      * and relayed frames reset it although the failure detector does not see them.
      */
-    void missedHeartbeat(UUID member) {
+    void testLink(UUID member) {
         MemberConnection connection = connections.with(member);
         if (connection != null) {
             connection.ping(System.nanoTime());
@@ -358,7 +358,13 @@ final class LinkMonitor {
                     .forEach(connector::dial);
             return;
         }
-        candidates.forEach(relay -> relays.probe(relay.id(), member));
+        for (RemoteMember relay : candidates) {
+            relays.probe(relay.id(), member);
+            if (search.rounds == ROUNDS) {
+                // The probes may be unanswered because the relay itself has failed.
+                testLink(relay.id());
+            }
+        }
         search.rounds++;
         search.nextNanos = now + (search.isNew(now) ? PROBE_NANOS : RETRY_NANOS);
     }

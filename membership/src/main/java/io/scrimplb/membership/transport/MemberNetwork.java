@@ -121,7 +121,7 @@ public final class MemberNetwork implements AutoCloseable {
     /** Tests the link to a member that has not answered a heartbeat request. Must be called on the event loop. */
     public void missedHeartbeat(Address member) {
         if (member instanceof org.jgroups.util.UUID id) {
-            links.missedHeartbeat(MemberAddress.uuid(id));
+            links.testLink(MemberAddress.uuid(id));
         }
     }
 

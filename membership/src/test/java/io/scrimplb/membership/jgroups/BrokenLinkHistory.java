@@ -32,6 +32,7 @@ import org.jgroups.Message;
 import org.jgroups.View;
 import org.jgroups.stack.Protocol;
 import org.jgroups.util.MessageBatch;
+import org.jgroups.util.NameCache;
 import org.jgroups.util.TimeScheduler;
 
 /**
@@ -50,6 +51,13 @@ public final class BrokenLinkHistory implements Callable<List<String>> {
         DROP_ONE_WAY,
         DROP_BOTH_WAYS,
         REJECT
+    }
+
+    /** Gives access to JGroups' static cache of names, which would grow and make each history slower than the last. */
+    private static final class MemberNames extends NameCache {
+        static void clear() {
+            cache.clear(true);
+        }
     }
 
     private final Random random;
@@ -105,6 +113,7 @@ public final class BrokenLinkHistory implements Callable<List<String>> {
 
     private void start() throws Exception {
         SimulatedHosts.reset(random);
+        MemberNames.clear();
         int size = 3 + random.nextInt(3);
         int balancers = 1 + random.nextInt(3);
         for (int i = 1; i <= size; i++) {
