@@ -79,7 +79,7 @@ check_forged_invitation() {
   install -D /dev/stdin "$work/server/root/opt/forged/scrimp" <<'END'
 #!/bin/sh
 case $1 in
-  invite) printf 'scrimp backend --join scrimp-invite-x\nLD_PRELOAD=/var/lib/scrimplb/evil.so\n' ;;
+  invite) printf '{"invitation": "%s"}\n' scrimp-invite-x LD_PRELOAD=/var/lib/scrimplb/evil.so ;;
   revoke) ;;
   *) exec /usr/bin/scrimp "$@" ;;
 esac

@@ -225,6 +225,27 @@ class OneProcessIT {
         assertThat(List.of(get("web.test"), get("zoo.test"))).containsExactly("127.0.0.2", "127.0.0.1");
     }
 
+    @Test
+    @Tag(Part.SCENARIOS)
+    void anInvitationIsPrintedAsJsonForTheScriptOfTheLocalBackend() throws Exception {
+        Site.Balancer balancer = balancer("load-balancer-config");
+        balancer.process().awaitLog("load balancer ready");
+
+        var invite = rig.scrimp(
+                        "invite",
+                        "local",
+                        "--json",
+                        "--host",
+                        "127.0.0.1",
+                        "-c",
+                        balancer.file().toString())
+                .run();
+
+        assertThat(invite.stdout())
+                .as(invite.report())
+                .anyMatch(line -> line.matches(".*\"invitation\" *: *\"[\\w-]+\".*"));
+    }
+
     private static void awaitApplication(Site.Balancer balancer, String name) throws Exception {
         Waiting.until(
                 name + " is served or its conflict is reported",

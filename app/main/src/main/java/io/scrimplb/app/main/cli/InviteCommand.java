@@ -15,6 +15,7 @@ import io.scrimplb.membership.Role;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -57,12 +58,18 @@ record InviteCommand(CommandContext context) {
                         "Addresses at which the machine reaches the load balancers. Default: the addresses"
                                 + " that they advertise",
                         TokenFlags::hosts));
+        BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.runs(spec, () -> {
             ObjectNode request = JsonNodeFactory.instance.objectNode();
             options.forEach(
                     (field, option) -> CommandSpecs.<String>value(option).ifPresent(text -> request.put(field, text)));
             name.get().ifPresent(text -> request.put("name", text));
-            print(request, context.loadBalancer(flags).post(CredentialResources.INVITATIONS, request));
+            JsonNode response = context.loadBalancer(flags).post(CredentialResources.INVITATIONS, request);
+            if (json.getAsBoolean()) {
+                context.out().println(response.toPrettyString());
+            } else {
+                print(request, response);
+            }
             return ExitCode.OK;
         });
     }
