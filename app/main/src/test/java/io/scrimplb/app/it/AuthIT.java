@@ -156,7 +156,7 @@ class AuthIT {
         Scrimp command = rig.scrimp("hash-password", "hunter2").run();
 
         assertThat(command.awaitExit()).isEqualTo(ExitCode.USAGE);
-        assertThat(command.report()).contains("run the command without it");
+        assertThat(command.report()).contains("omit the password");
         assertThat(command.stderr()).noneMatch(line -> line.contains("hunter2"));
     }
 }

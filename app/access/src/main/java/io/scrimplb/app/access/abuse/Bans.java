@@ -196,8 +196,8 @@ public final class Bans implements Feature {
         return length.flatMap(time -> store.table()
                         .find(network, false)
                         .filter(ban -> ban.holdsAt(nowSeconds + time.toSeconds() + 1)))
-                .map(ban ->
-                        network + " already has a longer ban, which stays in effect; to shorten it, unban it first");
+                .map(ban -> network + " already has a longer ban, which stays in effect; to shorten the ban, unban the"
+                        + " address first");
     }
 
     /** Returns whether the entire range is exempt from bans, so that banning it would have no effect. */

@@ -77,7 +77,7 @@ public final class BanResources {
         if (!Set.of("address", "after", "limit").containsAll(request.query().keySet())
                 || !limit.matches("[0-9]{1,4}")
                 || Integer.parseInt(limit) > MAX_PAGE) {
-            return Reply.text(400, "the allowed parameters are address, after and limit (0 to " + MAX_PAGE + ")");
+            return Reply.text(400, "the allowed parameters are 'address', 'after' and 'limit' (0 to " + MAX_PAGE + ")");
         }
         int most = Integer.parseInt(limit);
         Optional<Network> address;
@@ -105,7 +105,7 @@ public final class BanResources {
             if (body.size() > (timed ? 2 : 1) || !request.query().isEmpty()) {
                 return Reply.text(
                         400,
-                        "this request takes no query parameters, and its body may contain only addresses"
+                        "this request takes no query parameters, and its body may contain only the field 'addresses'"
                                 + (banning ? " and for" : ""));
             }
             String who = "operator " + request.caller().name();

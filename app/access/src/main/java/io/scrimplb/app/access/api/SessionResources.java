@@ -290,13 +290,13 @@ public final class SessionResources {
                 .asText(Access.OPERATE.role());
         boolean operator = role.equals(Access.OPERATE.role());
         if (!operator && !role.equals(Access.READ.role())) {
-            return now(Reply.text(400, "the role must be operator or viewer"));
+            return now(Reply.text(400, "the role must be 'operator' or 'viewer'"));
         }
         if (published.isEmpty() && admin.isEmpty()) {
             return now(Reply.text(
                     409,
-                    "the console is not served at any address; set admin-address, or console.domain with"
-                            + " certificates"));
+                    "the console is not served at any address; set admin-address, or set console.domain"
+                            + " and configure certificates"));
         }
         String base = published.orElseGet(() -> adminUrl(admin.orElseThrow()));
         Optional<String> forward = published.isPresent() ? Optional.empty() : sshForward(admin.orElseThrow());

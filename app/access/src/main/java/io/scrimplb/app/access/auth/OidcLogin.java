@@ -71,7 +71,7 @@ final class OidcLogin implements Login {
         this.callback = prefix + "/callback";
         this.logout = prefix + "/logout";
         log.info(
-                "login {}: register this redirect URI at {} for each domain that uses it: {}",
+                "login {}: register this redirect URI at {} for each domain that uses the login: {}",
                 login.name(),
                 config.issuer(),
                 login.domains().stream()

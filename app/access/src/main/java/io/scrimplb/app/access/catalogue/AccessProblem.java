@@ -30,7 +30,7 @@ public enum AccessProblem implements ProblemCode {
     LOGIN_LOOP(error(
             "login",
             "The login {name} does not work",
-            "Its url leads to a load balancer, so clients get 503.",
+            "Its 'url' leads to a load balancer, so clients get 503.",
             "Name the application behind that URL in the login's 'application' setting.")),
     LOGIN_HANDSHAKE_FAILED(error(
             "login",
@@ -47,7 +47,7 @@ public enum AccessProblem implements ProblemCode {
             "login",
             "The login {name} does not work",
             "Nobody can log in at {issuer}: {error}.",
-            "Check that the provider is running, and that issuer, client-id and client-secret are correct."));
+            "Check that the provider is running, and that 'issuer', 'client-id' and 'client-secret' are correct."));
 
     private final Definition definition;
 

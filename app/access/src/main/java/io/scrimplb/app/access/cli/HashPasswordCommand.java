@@ -35,8 +35,8 @@ public record HashPasswordCommand(CommandContext context) {
             if (arguments.getValue() != null) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "a password on the command line is visible to other users; run the command without"
-                                + " it to be prompted");
+                        "a password on the command line is visible to other users; omit the password, and"
+                                + " the command will prompt for it");
             }
             context.out().println(new PasswordPrompt(context).hash("Password: "));
             return ExitCode.OK;

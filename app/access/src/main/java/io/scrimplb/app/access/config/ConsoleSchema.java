@@ -70,7 +70,8 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<Values> CONSOLE = Key.of(
             "console",
             ObjectType.optional(DOMAIN, LOGIN, OPERATORS, VIEWERS),
-            "Where the console is served besides the admin address, and who may log in. Should be the same on all load balancers.");
+            "The console's domain and the users who may log in. The console is also served at the admin"
+                    + " address. Should be the same on all load balancers.");
 
     @Override
     public Key<Values> key() {
@@ -116,26 +117,25 @@ public final class ConsoleSchema implements ConfigSection {
             problems.add(
                     console.origin(),
                     console.path(LOGIN),
-                    "is required with emails and groups; set it to the name of an entry in logins");
+                    "is required with 'emails' and 'groups'; set it to the name of an entry in 'logins'");
         }
     }
 
     private static Optional<String> loginFault(Values console, Optional<LoginConfig> login, boolean hasRules) {
         if (login.isEmpty()) {
-            return Optional.of("is not defined in logins; add it there, or correct the name");
+            return Optional.of("is not defined in 'logins'; add it there, or correct the name");
         }
         if (!console.is(DOMAIN, login.get()::covers)) {
             return Optional.of("requires a console domain that is covered by the login's domains; set both");
         }
         if (login.get().kind() instanceof LoginConfig.Forward forward
                 && forward.signIn().orElse("").startsWith("/")) {
-            return Optional.of(
-                    "has a relative sign-in path, which cannot be served on the console's domain; set its sign-in"
-                            + " to a full URL on another domain");
+            return Optional.of("has a relative sign-in path, which cannot be served on the console's domain; set the"
+                    + " login's 'sign-in' to a full URL on another domain");
         }
         return hasRules
                 ? Optional.empty()
-                : Optional.of("does not admit any user; add emails or groups to operators or viewers");
+                : Optional.of("does not admit any user; add 'emails' or 'groups' to 'operators' or 'viewers'");
     }
 
     private static Optional<LoginConfig> login(Values console, List<LoginConfig> logins) {

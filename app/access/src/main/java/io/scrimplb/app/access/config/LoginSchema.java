@@ -57,11 +57,11 @@ public final class LoginSchema implements ConfigSection {
         URI url = ScalarTypes.URL.parse(text);
         if (!url.getScheme().equals("https") && !(url.getScheme().equals("http") && LoginConfig.Oidc.isLoopback(url))) {
             throw new BadValueException(
-                    "must begin with https://, unless the provider is at localhost; for a private CA, set" + " ca");
+                    "must begin with https://, unless the provider is at localhost; for a private CA, set 'ca'");
         }
         if (url.getRawQuery() != null || url.getRawFragment() != null || text.contains("/.well-known/")) {
-            throw new BadValueException(
-                    "must end before /.well-known, ? and #, as in https://auth.example.com/realms/home");
+            throw new BadValueException("must end before /.well-known and contain no '?' or '#', as in"
+                    + " https://auth.example.com/realms/home");
         }
         return url;
     });
@@ -79,8 +79,9 @@ public final class LoginSchema implements ConfigSection {
     private static final Key<String> APPLICATION = Key.of(
                     "application",
                     ScalarTypes.NAME,
-                    "Name of the application that serves the address in 'url', if it is behind this load balancer."
-                            + " Default: the load balancer connects to the host in 'url'.")
+                    "Name of the application that serves the address in 'url', if the auth service is"
+                            + " behind this load balancer. Default: the load balancer connects to the host in"
+                            + " 'url'.")
             .protective();
 
     private static final Key<String> SIGN_IN = Key.of(
@@ -178,7 +179,7 @@ public final class LoginSchema implements ConfigSection {
             return Optional.of(login.has(URL) ? "has both url and oidc; remove one" : "needs url or oidc");
         }
         if (login.is(DOMAINS, List::isEmpty)) {
-            return Optional.of("domains is empty; add the domains whose applications may use this login");
+            return Optional.of("'domains' is empty; add the domains whose applications may use this login");
         }
         return Stream.<Key<?>>of(APPLICATION, SIGN_IN, COOKIES)
                 .filter(key -> login.has(OIDC) && login.has(key))

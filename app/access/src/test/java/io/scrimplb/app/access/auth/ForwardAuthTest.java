@@ -351,7 +351,7 @@ final class ForwardAuthTest {
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             {'name': 'a', 'domains': 'a.test'}                                        | needs url or oidc
             {'name': 'a', 'url': 'http://a'}                                          | domains: is required
-            {'name': 'a', 'url': 'http://a', 'domains': []}                           | domains is empty
+            {'name': 'a', 'url': 'http://a', 'domains': []}                           | logins[0]: 'domains' is empty
             {'name': 'a', 'url': 'http://a', 'domains': 'a.test', 'headers': 'Host'}  | writes the header Host itself
             {'name': 'a', 'url': 'http://a', 'domains': 'a.test', 'sign-in': '{url}'} | must be a URL or a path
             {'name': 'a', 'url': 'http://a', 'domains': 'a'}, {'name': 'a', 'url': 'http://b', 'domains': 'b'} | another login
@@ -393,7 +393,7 @@ final class ForwardAuthTest {
                 .tenant("any", "*/", "");
 
         assertUnavailable(site.get(APP + "/"));
-        assertThat(site.problems()).anyMatch(line -> line.contains("url leads to a load balancer"));
+        assertThat(site.problems()).anyMatch(line -> line.contains("'url' leads to a load balancer"));
     }
 
     // ---- Tenants

@@ -300,7 +300,7 @@ final class PasswordTest {
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             {}                                              | needs users
             null                                            | auth
-            {'users': {}}                                   | users is empty
+            {'users': {}}                                   | auth: 'users' is empty
             {'users': {'anna': 'hunter2'}}                  | create one with 'scrimp hash-password'
             {'users': {'anna': '$apr1$hunter2'}}            | is not a bcrypt hash
             {'users': {'anna': '$$2b$$04$$hunter2'}}        | doubled dollar signs

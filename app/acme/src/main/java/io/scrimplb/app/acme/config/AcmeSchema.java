@@ -57,13 +57,15 @@ public final class AcmeSchema implements ConfigSection {
     private static final Key<Path> DNS_HOOK = Key.of(
             "dns-hook",
             ScalarTypes.FILE,
-            "Program that adds and removes TXT records, for providers that the dns key does not support. It"
-                    + " is called with the arguments 'present NAME VALUE', and later with 'cleanup NAME VALUE'.");
+            "Program that adds and removes TXT records, for providers that the 'dns' key does not"
+                    + " support. It is called with the arguments 'present NAME VALUE', and later with 'cleanup NAME"
+                    + " VALUE'.");
     private static final Key<AcmeConfig.Challenge> CHALLENGE = Key.of(
                     "challenge",
                     ScalarTypes.choice("challenge", AcmeConfig.Challenge.class),
-                    "How to prove to the CA that you control a name. 'auto' tries http-01 first, then falls back to"
-                            + " tls-alpn-01, and to dns-01 if dns is set. Wildcards always use dns-01.")
+                    "How to prove to the CA that you control a name. 'auto' tries http-01 first, then"
+                            + " falls back to tls-alpn-01, and to dns-01 if 'dns' is set. Wildcards always use"
+                            + " dns-01.")
             .defaultsTo("auto");
     private static final Key<Boolean> CHECK = Key.of(
                     "check",
@@ -113,7 +115,7 @@ public final class AcmeSchema implements ConfigSection {
         }
         acme.find(DNS).ifPresent(dns -> DnsProviderSchema.check(dns, DNS_PROVIDER, problems));
         if (acme.has(DNS) && acme.has(DNS_HOOK)) {
-            problems.add(acme, DNS_HOOK, "cannot be used together with dns; remove one of the two");
+            problems.add(acme, DNS_HOOK, "cannot be used together with 'dns'; remove one of the two");
         }
         if (acme.is(CHALLENGE, AcmeConfig.Challenge.DNS_01::equals) && !acme.has(DNS) && !acme.has(DNS_HOOK)) {
             problems.add(
@@ -128,16 +130,15 @@ public final class AcmeSchema implements ConfigSection {
                     acme,
                     CHALLENGE,
                     "is http-01, but no plain HTTP port is available for the challenge; remove"
-                            + " https-redirect-port, or set challenge to auto or tls-alpn-01");
+                            + " https-redirect-port, or set 'challenge' to 'auto' or 'tls-alpn-01'");
         }
     }
 
     @Override
     public void warn(Values acme, ConfigWarnings warnings) {
         if (!isOn(acme)) {
-            warnings.add(
-                    acme.path() + " does not set email and agree-to-terms, so certificates are ordered only if HTTPS is"
-                            + " turned on in the console");
+            warnings.add(acme.path() + " does not set 'email' and 'agree-to-terms', so certificates are ordered only if"
+                    + " HTTPS is turned on in the console");
         }
     }
 

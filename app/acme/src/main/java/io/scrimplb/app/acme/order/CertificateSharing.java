@@ -192,7 +192,8 @@ final class CertificateSharing {
         if (!hello.authority().equals(authority)) {
             if (otherAuthority.add(id)) {
                 LOG.warn(
-                        "load balancer {} gets its certificates from another CA, so it shares none with" + " this one",
+                        "load balancer {} gets its certificates from another CA, so no certificates are"
+                                + " shared with it",
                         id);
             }
             return;

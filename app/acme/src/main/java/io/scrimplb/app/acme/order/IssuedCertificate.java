@@ -88,7 +88,7 @@ final class IssuedCertificate {
             throw new GeneralSecurityException("it is not for " + host);
         }
         if (!PrivateKeys.belongTogether(key, leaf.getPublicKey())) {
-            throw new GeneralSecurityException("the private key does not match it");
+            throw new GeneralSecurityException("the private key does not match the certificate");
         }
         if (!leaf.getNotAfter().after(leaf.getNotBefore())) {
             throw new GeneralSecurityException("its expiry date is before its start date");

@@ -224,7 +224,7 @@ public final class ApplicationChanges implements MembershipEvents {
 
     private static String whereToChange(ValueOrigin origin) {
         if (origin instanceof ValueOrigin.Container) {
-            return "it is defined by the labels of " + origin + "; change them, or delete its containers";
+            return "it is defined by the labels of " + origin + "; change the labels, or delete the containers";
         }
         if (origin instanceof ValueOrigin.InFile) {
             return "it is defined in " + origin + "; change it there, and run: scrimp reload";
@@ -408,7 +408,8 @@ public final class ApplicationChanges implements MembershipEvents {
         if (target instanceof LocalTarget.Directory && !(Files.isDirectory(path) && Files.isExecutable(path))) {
             return Optional.of(path + " is not a directory that the running process can open; "
                     + (HiddenHomes.contain(path)
-                            ? "this service cannot see home directories, so move it elsewhere, such as to /srv"
+                            ? "this service cannot see home directories, so move the directory elsewhere,"
+                                    + " such as to /srv"
                             : "create it, or make it readable for the user that runs the process"));
         }
         return exposure(path);

@@ -115,8 +115,8 @@ public final class DeployResources {
         if (ApplicationTarget.isOnDisk(target) && !caller.isAtSocket()) {
             return Optional.of(Reply.text(
                     403,
-                    "a directory or socket can be specified only on the machine itself; run scrimp"
-                            + " deploy there, as the user that runs the process or with sudo"));
+                    "a directory or socket can be specified only on the machine itself; run 'scrimp"
+                            + " deploy' there, as the user that runs the process or with sudo"));
         }
         if (!caller.ownsProcess()) {
             return Optional.of(Reply.text(
@@ -160,7 +160,9 @@ public final class DeployResources {
         Optional<String> id = request.parameter("id");
         if (signal.isEmpty() || id.isEmpty()) {
             return Reply.text(
-                    400, "'id' must identify the deploy, and 'signal' must be alive, succeeded, failed or aborted");
+                    400,
+                    "'id' must identify the deploy, and 'signal' must be 'alive', 'succeeded', 'failed'"
+                            + " or 'aborted'");
         }
         return answer(deploys.renew(request.variable("name"), id.get(), signal.get()), DeployResources::ok);
     }
@@ -173,7 +175,7 @@ public final class DeployResources {
         String dryRun = request.parameter("dry-run").orElse("false");
         if (!Set.of("version", "dry-run").containsAll(request.query().keySet())
                 || !Set.of("true", "false").contains(dryRun)) {
-            return Reply.text(400, "the only parameters are version and dry-run=true");
+            return Reply.text(400, "the only parameters are 'version' and 'dry-run=true'");
         }
         return answer(
                 deploys.decide(

@@ -73,7 +73,7 @@ public final class DrainResources {
         Map<String, List<String>> parameters = request.query();
         List<String> names = parameters.getOrDefault("app", List.of());
         if (names.size() > 1 || !Set.of("app").containsAll(parameters.keySet())) {
-            return Reply.text(400, "the only allowed parameter is app, which takes one application name");
+            return Reply.text(400, "the only allowed parameter is 'app', which takes one application name");
         }
         Optional<String> name = names.stream().findFirst();
         if (name.isPresent() && !backend.applications().contains(name.get())) {

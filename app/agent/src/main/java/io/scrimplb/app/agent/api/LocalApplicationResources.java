@@ -190,8 +190,8 @@ public final class LocalApplicationResources {
         if (change.namesPathOrUnit() && !request.caller().isAtSocket()) {
             return Reply.text(
                     403,
-                    "a directory, socket or unit can be set only on the machine itself; run scrimp add or"
-                            + " scrimp edit there, as the user that runs the process or with sudo");
+                    "a directory, socket or unit can be set only on the machine itself; run 'scrimp add'"
+                            + " or 'scrimp edit' there, as the user that runs the process or with sudo");
         }
         if (revision.filter(seen -> !seen.equals(change.before().revision())).isPresent()) {
             return Reply.text(412, change.before().path() + " was changed by someone else in the meantime");

@@ -107,7 +107,8 @@ public enum AgentProblem implements ProblemCode {
             "docker",
             "A container on {machine} is not served",
             "The container {container} of {application} is not listening on {addresses}.",
-            "Unless it is still starting, make it listen on 0.0.0.0:{port}, or correct the label scrimp.port.")),
+            "If the container has finished starting, make the application listen on 0.0.0.0:{port}, or"
+                    + " correct the label scrimp.port.")),
     CONTAINER_LABEL_INVALID(error(
             "docker",
             "A container on {machine} is not served",
@@ -123,14 +124,15 @@ public enum AgentProblem implements ProblemCode {
             "A container on {machine} was refused",
             "The container {container} is not served: the application {application} belongs to {owner}, which"
                     + " has different {settings}.",
-            "Give both containers the same labels, give this one another scrimp.name, or remove the other" + " one.")),
+            "Give both containers the same labels, give this container another scrimp.name, or remove the"
+                    + " other container.")),
     CONTAINER_OUTDATED(error(
             "docker",
             "A container on {machine} was refused",
             "The container {container} is not served: the application {application} belongs to {owner}, which"
                     + " has different {settings}.",
-            "Give both containers the same labels, give this one another scrimp.name, or remove the other one"
-                    + " and then recreate this one.")),
+            "Give both containers the same labels, give this container another scrimp.name, or remove the"
+                    + " other container and then recreate this one.")),
     IMAGE_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} was refused",
@@ -143,20 +145,20 @@ public enum AgentProblem implements ProblemCode {
             "A container on {machine} was refused",
             "The container {container} is not served: labels and variables of its image are ignored, even if"
                     + " the container sets the same values.",
-            "Give the container labels of its own, or scrimp.enable=false. If you trust all your images, you"
-                    + " can set docker.trust-images to true instead.")),
+            "Give the container labels of its own, or set scrimp.enable=false. If you trust all your"
+                    + " images, you can set docker.trust-images to true instead.")),
     IMAGE_PROTECTION_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
             "The container {container} is not served: labels and variables of its image are ignored, but"
                     + " some of them may be intended to restrict access.",
-            "Override them with different values on the container. If you trust all your images, you can set"
-                    + " docker.trust-images to true instead.")),
+            "Override the image's labels and variables with different values on the container. If you"
+                    + " trust all your images, you can set docker.trust-images to true instead.")),
     SLEEP_SETTINGS_DIFFER(error(
             Subject.APPLICATION,
             "{name} does not sleep",
             "Its endpoints on {machine} have different values for 'sleep-after' or 'unit'.",
-            "Give all of them the same values.")),
+            "Give all these endpoints the same values.")),
     SLEEP_FAILED(error(
             Subject.APPLICATION,
             "{name} cannot be put to sleep",

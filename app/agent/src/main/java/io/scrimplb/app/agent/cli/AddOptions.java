@@ -57,13 +57,17 @@ final class AddOptions {
         this.context = context;
         users = repeatable(spec, "--password", "USER", "Requires a login, and asks for this user's password");
         networks = repeatable(
-                spec, "--allow", "NETWORK", "Allows only these addresses or networks, such as 192.0.2.0/24 or private");
+                spec,
+                "--allow",
+                "NETWORK",
+                "Allows only these addresses or networks, such as 192.0.2.0/24 or 'private'");
         headers = repeatable(spec, "--header", "'NAME: VALUE'", "Sets a header in all responses");
         stripPrefix = CommandSpecs.flag(spec, "Removes the application's path from each request", "--strip-prefix");
         redirect = CommandSpecs.option(
                 spec,
                 "URL",
-                "Redirects all requests to URL, keeping path and query unless URL has a path. Needs no" + " TARGET",
+                "Redirects all requests to URL. The request's path and query are kept unless URL has a"
+                        + " path. Needs no TARGET",
                 "--redirect");
         spa = CommandSpecs.flag(spec, "Serves /index.html if no file matches the path", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
@@ -148,7 +152,7 @@ final class AddOptions {
         // Prompt for passwords last, so that errors in other options are reported before the user types anything.
         for (String user : users.get()) {
             if (user.contains(":")) {
-                throw usage("--password takes only the name of the user, and then asks for the password");
+                throw usage("--password takes only the name of the user; you will be prompted for the password");
             }
             String hash = new PasswordPrompt(context).hash("Password for " + QuotedText.line(user) + ": ");
             filter(filters, "auth", entry -> entry.path("auth").has("users"))
@@ -215,7 +219,8 @@ final class AddOptions {
                 .filter(socket -> Files.exists(Path.of(socket)))
                 .findFirst()
                 .orElseThrow(() -> new CommandFailure("php-fpm has no socket at " + PHP_SOCKETS.get(0)
-                        + "; install and start it, or leave out --php and set files.php with 'scrimp edit'"));
+                        + "; install and start php-fpm, or leave out --php and set files.php with 'scrimp"
+                        + " edit'"));
     }
 
     private static CommandFailure usage(String message) {

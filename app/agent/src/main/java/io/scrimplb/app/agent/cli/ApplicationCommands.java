@@ -60,7 +60,7 @@ public record ApplicationCommands(CommandContext context) {
                 "",
                 "The application is saved as a file in apps.d. If it already exists, only the",
                 "given settings change. Removing a domain, a path or access protection requires",
-                "confirmation. Exits with 0 if it is being served, or 1 if nothing was changed.");
+                "confirmation. Exits with 0 if the application is served, 1 if nothing changed.");
         AddOptions options = new AddOptions(spec, context);
         BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
@@ -100,8 +100,8 @@ public record ApplicationCommands(CommandContext context) {
                 "",
                 "Example:  scrimp edit blog",
                 "",
-                "It uses $VISUAL or $EDITOR, and checks your changes before it saves them. Exit",
-                "code 3 means that they are invalid, and that the application was not changed.");
+                "The editor is $VISUAL or $EDITOR. The file is checked before it is saved. Exit",
+                "code 3 means that the file is invalid and the application was not changed.");
         BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
@@ -237,7 +237,7 @@ public record ApplicationCommands(CommandContext context) {
                 "Example:  scrimp remove wiki",
                 "",
                 "Requests in flight finish, and the application at / takes over the paths. You",
-                "are asked to confirm if it lacks the removed one's password or other protection.",
+                "must confirm if the paths would lose a password or other protection as a result.",
                 "If a protected application disappears in any other way, its paths stay closed",
                 "until you run this command on a load balancer or on one of its owner's backends.");
         BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");

@@ -46,13 +46,13 @@ public record DeployCommand(CommandContext context) {
         CommandSpec spec = CommandSpecs.create(
                 "deploy",
                 "Restarts an application, or moves it to a new port, without losing a request.\nRun it on"
-                        + " the application's machine. With a command, requests wait while the command restarts the"
-                        + " application. With --to, they go to the new target as soon as that is healthy.",
+                        + " the application's machine. If you specify a restart command, requests wait while that"
+                        + " command runs. With --to, requests move to the new target once the target is healthy.",
                 "",
                 "Example:  scrimp deploy blog -- systemctl restart blog",
                 "          scrimp deploy blog --to 3001 && systemctl stop blog@3000",
-                "Exit code 0 means that the application is serving and you can stop the old",
-                "target. 1 means that it is unhealthy and the old target stays in use. If the",
+                "Exits with 0 if the application is serving and you can stop the old target,",
+                "or with 1 if the application is unhealthy (the old target stays in use). If the",
                 "restart command fails, its exit code is returned.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> application = CommandSpecs.argument(spec, "APP", true, "Name of the application");
@@ -126,7 +126,8 @@ public record DeployCommand(CommandContext context) {
         }
         if (program.isEmpty() != body.has("to")) {
             throw new ParameterException(
-                    spec.commandLine(), "use either --to TARGET, or -- and the command that restarts the application");
+                    spec.commandLine(),
+                    "use either '--to TARGET' to move the application or '-- COMMAND' to restart it");
         }
         if (body.has("to")) {
             // Resolve a relative directory here, because only this process knows the user's working directory.

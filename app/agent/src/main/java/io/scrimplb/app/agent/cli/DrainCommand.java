@@ -49,7 +49,7 @@ public record DrainCommand(CommandContext context) {
                 "drain",
                 "Takes applications out of service, so that no request is lost when they stop.\nThe load"
                         + " balancers send no new requests to the applications of this machine. On a load balancer,"
-                        + " use --backend to drain another machine. To restart an application, use scrimp deploy.",
+                        + " use --backend to drain another machine. To restart an application, use 'scrimp deploy'.",
                 "",
                 "Example:  scrimp drain blog --wait",
                 "          scrimp drain blog --undo",
@@ -87,7 +87,8 @@ public record DrainCommand(CommandContext context) {
                 throw new ParameterException(spec.commandLine(), "use either --wait or --undo");
             }
             if (dryRun.getAsBoolean() && (waiting || backend.get().isEmpty())) {
-                throw new ParameterException(spec.commandLine(), "use --dry-run with --backend and without --wait");
+                throw new ParameterException(
+                        spec.commandLine(), "--dry-run requires --backend and cannot be used with --wait");
             }
             Optional<String> name = application.get();
             LoadedConfig loaded = context.locate(flags);
@@ -102,8 +103,8 @@ public record DrainCommand(CommandContext context) {
                     context.out().println((undoing ? "in service again: " : "draining: ") + what);
                 }
                 if (!undoing) {
-                    context.hint("Unless another machine serves it, clients get 503 until --undo. To restart"
-                            + " without downtime, use 'scrimp deploy APP -- COMMAND'.");
+                    context.hint("Unless another machine serves the application, clients get 503 until you use --undo."
+                            + " To restart without downtime, use 'scrimp deploy APP -- COMMAND'.");
                 }
                 return ExitCode.OK;
             }
@@ -239,9 +240,9 @@ public record DrainCommand(CommandContext context) {
     static String unreachable(List<String> names) {
         return "cannot confirm the drain, because requests may still come from outside the cluster: "
                 + String.join(", ", names)
-                + "; try again later, or if a load balancer has been removed permanently, run this on another one:"
-                + " sudo curl --unix-socket /var/lib/scrimplb/admin-lb/socket -X DELETE"
-                + " localhost/api/v1/load-balancers/NAME";
+                + "; try again later. If a load balancer has been removed permanently, run this on a"
+                + " remaining load balancer: sudo curl --unix-socket /var/lib/scrimplb/admin-lb/socket -X"
+                + " DELETE localhost/api/v1/load-balancers/NAME";
     }
 
     private static String unanswered(Progress status) {

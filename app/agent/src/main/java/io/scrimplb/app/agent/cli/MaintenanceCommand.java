@@ -23,7 +23,7 @@ public record MaintenanceCommand(CommandContext context) {
                 "Examples:  scrimp maintenance blog on --message 'We are back at 18:00.'",
                 "           scrimp maintenance blog off",
                 "",
-                "Clients get 503 until you turn it off, even after a restart. Run it on a load",
+                "Clients get 503 while the page is on, even after a restart. Run this on a load",
                 "balancer.");
         Supplier<Optional<String>> message = CommandSpecs.option(spec, "TEXT", "Message shown to clients", "--message");
         Supplier<Optional<String>> allowed = CommandSpecs.option(

@@ -40,8 +40,8 @@ public final class DockerSchema implements ConfigSection {
     private static final Key<List<Labels>> LABELS = Key.of(
             "labels",
             new ListType<>("scrimp, traefik, virtual-host", ScalarTypes.choice("kind of labels", Labels.class)),
-            "Label formats of other proxies to read as well: traefik, or virtual-host for the environment"
-                    + " variables of nginx-proxy.");
+            "Label formats of other proxies to read as well: 'traefik', or 'virtual-host' for the"
+                    + " environment variables of nginx-proxy.");
     private static final ObjectType TYPE = ObjectType.withShorthand(
             ENABLED,
             Key.of(

@@ -171,7 +171,8 @@ public final class Deploys implements Feature, MembershipEvents {
         }
         if (!defined.get(0).application().protocol().usesTcp()) {
             throw DeployRefused.because(application
-                    + " uses UDP, and datagrams cannot be held during a deploy; restart it, or edit its definition");
+                    + " uses UDP, and datagrams cannot be held during a deploy; restart the application, or"
+                    + " edit its definition");
         }
         if (defined.stream()
                 .noneMatch(one -> Overlay.hasAddress(one) || one.application().endpoint() != null)) {

@@ -220,8 +220,8 @@ final class SwitchDeploy implements Deploy {
         } else if (switched && saved.isDone() && (!waits || progress.hasTaken(TAKE_OVER, nowNanos))) {
             progress.warnOfUnreachable(usage);
             if (waits) {
-                progress.warn("this version is on hold while other machines serve an incompatible version;"
-                        + " deploy it there too, or run scrimp promote " + name + " on a load balancer");
+                progress.warn("this version is on hold while other machines serve an incompatible version; deploy this"
+                        + " version on those machines too, or run scrimp promote " + name + " on a load balancer");
             }
             if (!leaving.isEmpty()) {
                 progress.say("switched; waiting for the requests in flight to " + Release.label(leaving));

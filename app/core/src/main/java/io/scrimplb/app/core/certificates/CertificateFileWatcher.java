@@ -175,7 +175,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
             doubtful = null;
             problem = cause.file().equals(file.chain()) ? cause.reason() : cause.getMessage();
             LOG.warn(
-                    "certificate {}: {}; {}; it is read again when the file changes",
+                    "certificate {}: {}; {}; the file is read again when it changes",
                     file.name(),
                     problem,
                     inUse == null

@@ -17,8 +17,8 @@ public final class ConfigFlags {
     public static final String APPLICATION = "NAME=TARGET[,DOMAIN[/PATH]]...";
     public static final String TARGET =
             "TARGET is a port on this machine, HOST:PORT, a URL, a directory that begins with / or ./, or"
-                    + " unix:PATH. Add /tcp, /udp, /https, /h2c or /tls after a port for a protocol other than http,"
-                    + " and @PORT to choose the port that clients use at the load balancer";
+                    + " unix:PATH. Add /tcp, /udp, /https, /h2c or /tls after a port for a protocol other than"
+                    + " http. Add @PORT to choose the port that clients use at the load balancer";
 
     private final CommandSpec command;
     private final OptionSpec file;

@@ -38,8 +38,8 @@ public final class ProcessSearch {
 
     /** The hint shown when no process is found. */
     public static final String ADVICE =
-            "run this command on its machine, as its user or with sudo, or specify its address with"
-                    + " --admin-address";
+            "run this command on the machine where Scrimp LB runs (as the same user or with sudo), or"
+                    + " specify the address with --admin-address";
 
     /** The state directory of a backend installed from the Debian package. */
     private static final Path PACKAGE_BACKEND = Path.of("/var/lib/scrimplb-backend");

@@ -144,7 +144,7 @@ public record ClusterAddress(
             if (found.isLoopbackAddress() && role == Role.LOAD_BALANCER) {
                 log.warn(
                         "the resolver {} finds only {}, so members on other machines cannot reach this"
-                                + " one: set advertise-address to an address that they can reach",
+                                + " machine; set advertise-address to an address that they can reach",
                         resolver,
                         found.getHostAddress());
             }

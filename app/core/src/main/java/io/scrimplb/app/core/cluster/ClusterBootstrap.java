@@ -130,8 +130,8 @@ public final class ClusterBootstrap {
         } catch (IOException e) {
             log.warn(
                     "the secret of the new cluster cannot be saved in {}: {}; machines that you invite"
-                            + " cannot join after a restart, so set state-dir to a directory that this user can"
-                            + " write to",
+                            + " cannot join after a restart. Set state-dir to a directory that this user can write"
+                            + " to",
                     directory.path(),
                     IoErrorText.text(e));
         }

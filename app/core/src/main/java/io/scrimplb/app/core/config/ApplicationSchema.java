@@ -30,15 +30,16 @@ final class ApplicationSchema {
     static final Key<String> NAME = Key.of(
                     "name",
                     ScalarTypes.NAME,
-                    "Name of the application. In application-config-dir, the default is the name of the file."
-                            + " Backends that announce the same name share the application's requests. So do entries with the"
-                            + " same name, domains and paths.")
+                    "Name of the application. In application-config-dir, the default is the name of the"
+                            + " file. Requests are balanced across backends that announce the same name, and across"
+                            + " entries with the same name, domains and paths.")
             .mandatory();
     static final Key<Integer> LISTEN_PORT = Key.of(
             "listen-port",
             NetworkTypes.PORT,
-            "Port on which clients reach the application at the load balancer. Default: its https port if"
-                    + " there are certificates, otherwise its http port. Required for protocol tcp and udp.");
+            "Port on which clients reach the application at the load balancer. Default: the HTTPS port if"
+                    + " there are certificates, otherwise the HTTP port. Required for the protocols 'tcp' and"
+                    + " 'udp'.");
     static final Key<Integer> APPLICATION_PORT = Key.of(
                     "application-port",
                     NetworkTypes.PORT,
@@ -104,7 +105,7 @@ final class ApplicationSchema {
     static final Key<Duration> HSTS_MAX_AGE = Key.of(
                     "max-age",
                     ScalarTypes.duration(Duration.ZERO, Duration.ofDays(3650)),
-                    "How long browsers remember to use https. 0s makes them forget it.")
+                    "How long browsers remember to use https. 0s clears the setting in the browser.")
             .mandatory();
     static final Key<Boolean> HSTS_SUBDOMAINS = Key.of(
                     "include-subdomains", ScalarTypes.BOOLEAN, "Applies to all subdomains too.")

@@ -49,7 +49,7 @@ public final class AuthSchema {
                             : text.matches("[^:]+:\\$2.*")
                                     ? "is a complete htpasswd line; keep only the part after the colon"
                                     : "is not a bcrypt hash such as $2b$10$…; create one with 'scrimp"
-                                            + " hash-password'. In a shell, put it in single quotes");
+                                            + " hash-password'. In a shell, put the hash in single quotes");
         }
         int cost = Integer.parseInt(text.substring(4, 6));
         if (cost < MIN_COST || cost > MAX_COST) {
@@ -120,7 +120,7 @@ public final class AuthSchema {
             return Optional.of("needs users, login or client-ca");
         }
         if (auth.has(USERS) && auth.is(USERS, Map::isEmpty)) {
-            return Optional.of("users is empty; add a name with the hash from 'scrimp hash-password'");
+            return Optional.of("'users' is empty; add a name with the hash from 'scrimp hash-password'");
         }
         for (Key<List<String>> rule : List.of(EMAILS, GROUPS)) {
             if (auth.has(rule) && !auth.has(LOGIN)) {

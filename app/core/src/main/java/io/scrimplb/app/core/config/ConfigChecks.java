@@ -133,7 +133,7 @@ public final class ConfigChecks {
             problems.add(
                     application,
                     ApplicationSchema.BACKEND_TLS,
-                    "works only with protocol https; set protocol to https, or remove it");
+                    "works only with protocol https; set 'protocol' to 'https', or remove this key");
         }
         if (!protocol.usesTcp()) {
             checkUdp(application);
@@ -163,7 +163,9 @@ public final class ConfigChecks {
         application.find(ApplicationSchema.BACKEND_TLS).ifPresent(options -> {
             if (options.has(ApplicationSchema.CA) && options.is(ApplicationSchema.INSECURE, Boolean::booleanValue)) {
                 problems.add(
-                        options, ApplicationSchema.INSECURE, "cannot be true together with ca; remove one of the two");
+                        options,
+                        ApplicationSchema.INSECURE,
+                        "cannot be true together with 'ca'; remove one of the two");
             }
         });
     }
@@ -271,7 +273,7 @@ public final class ConfigChecks {
                     root,
                     ScrimpSchema.PROVIDER,
                     "is required for a backend to find its load balancer: use --join HOST[:PORT], or set"
-                            + " provider to one of manual, file, s3, http, dns");
+                            + " 'provider' to one of: manual, file, s3, http, dns");
         }
     }
 
@@ -280,7 +282,7 @@ public final class ConfigChecks {
         boolean configured = values.has(settings);
         if (!values.has(type)) {
             if (configured) {
-                problems.add(values, settings, "is set, but provider is not; set provider too");
+                problems.add(values, settings, "is set, but 'provider' is not; set 'provider' too");
             }
             return;
         }
@@ -297,9 +299,9 @@ public final class ConfigChecks {
         boolean ip = config.has(ProviderSchema.IP);
         boolean addresses = config.has(ProviderSchema.ADDRESSES);
         if (ip && addresses) {
-            problems.add(config, ProviderSchema.IP, "cannot be set together with addresses; remove one of the two");
+            problems.add(config, ProviderSchema.IP, "cannot be set together with 'addresses'; remove one of the two");
         } else if (!ip && !addresses) {
-            problems.add(config.origin(), config.path(), "the manual provider requires either ip or addresses");
+            problems.add(config.origin(), config.path(), "the manual provider requires either 'ip' or 'addresses'");
         }
     }
 

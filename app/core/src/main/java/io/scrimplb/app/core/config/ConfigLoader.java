@@ -219,7 +219,7 @@ public final class ConfigLoader {
                         new ValueOrigin.InFile(other.toString(), 0, 0),
                         "",
                         "is ignored, because " + read
-                                + " takes precedence; put all settings into one of them, and delete the other"));
+                                + " takes precedence; put all settings into one file, and delete the other"));
     }
 
     /** Returns the file that {@link #load} would read, or empty if no file is specified or found. */

@@ -139,7 +139,7 @@ public final class ConfigWarnings {
         }
         if (loadBalancer.is(LoadBalancerSchema.TRANSPORT, LoadBalancerSchema.REMOVED_TRANSPORT::equals)) {
             warnings.add(loadBalancer.path(LoadBalancerSchema.TRANSPORT)
-                    + ": io_uring is no longer supported, so auto is used; remove the key");
+                    + ": io_uring is no longer supported, so 'auto' is used; remove the key");
         }
     }
 

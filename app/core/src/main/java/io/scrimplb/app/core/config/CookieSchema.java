@@ -74,16 +74,16 @@ final class CookieSchema {
         if (hostOnly
                 && (cookie.find(DOMAIN).isPresent()
                         || !cookie.find(PATH).orElse("/").equals("/"))) {
-            return Optional.of(
-                    "browsers discard a __Host- cookie with a domain or a path: remove them, or change the name");
+            return Optional.of("browsers discard a __Host- cookie with a domain or a path; remove 'domain' and"
+                    + " 'path', or rename the cookie");
         }
         boolean needsSecure = cookie.find(SAME_SITE).orElse(null) == CookieSpec.SameSite.NONE
                 || cookie.find(NAME)
                         .filter(name -> name.matches("(?i)__(Host|Secure)-.*"))
                         .isPresent();
         return needsSecure && !cookie.find(SECURE).orElse(true)
-                ? Optional.of(
-                        "browsers discard a cookie with this name or same-site unless it is secure: remove secure")
+                ? Optional.of("'secure' cannot be false if 'same-site' is 'none' or the name begins with"
+                        + " __Host- or __Secure-, because browsers discard such a cookie; remove 'secure'")
                 : Optional.empty();
     }
 

@@ -157,7 +157,7 @@ final class DirectoryScan {
                 listing.identity().isEmpty()
                         ? "is missing; its applications are kept until it reappears or Scrimp LB restarts"
                         : "was replaced by an empty directory, possibly by an unmount; the applications are"
-                                + " kept until it contains a file or Scrimp LB restarts");
+                                + " kept until the directory contains a file or Scrimp LB restarts");
     }
 
     private List<Problem> withHint(List<Problem> problems) {

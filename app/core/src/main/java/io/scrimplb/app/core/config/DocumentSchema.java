@@ -60,8 +60,8 @@ final class DocumentSchema {
     static final Key<AdminState> STATE = Key.of(
                     "state",
                     ScalarTypes.choice("state", AdminState.class),
-                    "draining stops new requests and lets requests in flight finish. disabled also stops"
-                            + " health checks.")
+                    "'draining' stops new requests and lets requests in flight finish. 'disabled' also"
+                            + " stops health checks.")
             .defaultsTo("enabled");
     static final Key<Integer> WEIGHT = Key.of(
             "weight",

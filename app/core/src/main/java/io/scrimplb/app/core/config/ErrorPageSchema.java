@@ -80,7 +80,7 @@ final class ErrorPageSchema {
         return bytes <= WireLimits.PAGE_BYTES
                 ? Optional.empty()
                 : Optional.of("has " + bytes + " bytes of pages, but only " + WireLimits.PAGE_BYTES
-                        + " are allowed; shorten them, or use one page for a range such as 500-599");
+                        + " are allowed; shorten the pages, or use one page for a range such as 500-599");
     }
 
     static List<FilterSpec> filters(Map<String, String> pages) {

@@ -119,8 +119,8 @@ public final class FilterSchema {
     static final Key<FilterSpec> LOG_REQUESTS = Key.of(
             "log-requests",
             LOGGED,
-            "Which requests are written to the access log, if it is enabled. The value 'errors' logs only"
-                    + " failed requests. A percentage logs failed requests plus that share of the rest.");
+            "Which requests are written to the access log, if the log is enabled. The value 'errors' logs"
+                    + " only failed requests. A percentage logs failed requests plus that share of the rest.");
     static final Key<Boolean> TRACE = Key.of(
             "traceparent",
             ScalarTypes.BOOLEAN,
@@ -129,9 +129,9 @@ public final class FilterSchema {
     static final Key<List<List<AddressRange>>> ALLOW = Key.of(
                     "allow",
                     new ListType<>("networks", ProxyNetworks.TYPE),
-                    "Networks and addresses of the clients that may use the application, or the preset 'private'."
-                            + " Other clients get 403. With protocol tcp or tls their connections are closed, and with udp"
-                            + " their datagrams are dropped.")
+                    "Networks and addresses of the clients that may use the application, or the preset"
+                            + " 'private'. Other clients get 403. With protocol 'tcp' or 'tls' their connections"
+                            + " are closed, and with 'udp' their datagrams are dropped.")
             .protective();
     static final Key<List<List<AddressRange>>> DENY = Key.of(
                     "deny",

@@ -61,8 +61,9 @@ final class LoadBalancerSchema {
     static final Key<String> TRANSPORT = Key.of(
                     "transport",
                     ScalarTypes.choice("transport", transports()),
-                    "How the load balancer does network I/O. 'auto' uses epoll if the system has it, otherwise nio."
-                            + " io_uring is accepted for old configuration files and means auto. Changing it requires a restart.")
+                    "How the load balancer does network I/O. 'auto' uses epoll if the system has it,"
+                            + " otherwise nio. 'io_uring' is accepted for old configuration files and means 'auto'."
+                            + " Changing this key requires a restart.")
             .defaultsTo("auto");
     static final Key<List<List<AddressRange>>> TRUSTED_PROXIES = Key.of(
             "trusted-proxies",
@@ -135,9 +136,11 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "memory",
                                     ScalarTypes.sizeOrAuto(MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
-                                    "Memory limit for the whole process. A running JVM cannot change its limits, so start it with"
-                                            + " the options that 'scrimp jvm-options lb' prints. 'auto' uses a quarter of the machine's or"
-                                            + " container's memory, but at most 1g, and at least 128m (or half of the memory, if that is less).")
+                                    "Memory limit for the whole process. A running JVM cannot change its"
+                                            + " limits, so start it with the options that 'scrimp jvm-options lb'"
+                                            + " prints. 'auto' uses a quarter of the machine's or container's"
+                                            + " memory, within the range of 128m to 1g, but never more than half of"
+                                            + " that memory.")
                             .defaultsTo("auto")),
             "Limits on the resources that clients can use.");
 
@@ -147,7 +150,8 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "client-header",
                                     TimeoutSchema.TIMEOUT,
-                                    "Time for a client to send the header of a request. If it takes longer, it gets 408.")
+                                    "Time for a client to send the header of a request. A client that"
+                                            + " takes longer gets 408.")
                             .defaultsTo("10s"),
                     Key.of(
                                     "client-idle",

@@ -48,8 +48,9 @@ final class LocalTargetSchema {
 
     private static final ScalarType<String> FILE_PATH = new ScalarType<>("path", text -> {
         if (!ScalarTypes.TEXT.parse(text).matches("(/[^/?.][^/?]*)+")) {
-            throw new BadValueException("must be the path of a file within dir, such as /index.html or /index.php,"
-                    + " without a query or a leading dot, not " + QuotedText.quote(text));
+            throw new BadValueException(
+                    "must be the path of a file within 'dir', such as /index.html or /index.php, without a query"
+                            + " or a leading dot, not " + QuotedText.quote(text));
         }
         return text;
     });
@@ -68,8 +69,8 @@ final class LocalTargetSchema {
     static final Key<List<String>> INDEX = Key.of(
                     "index",
                     new ListType<>("file names", FILE_NAME),
-                    "Index files to try, in order, when a directory is requested. Scripts are used only if"
-                            + " php is set.")
+                    "Index files to try, in order, when a directory is requested. Scripts are used only"
+                            + " if 'php' is set.")
             .defaultsTo("index.php,index.html");
     static final Key<String> FALLBACK = Key.of(
             "fallback",
@@ -118,7 +119,7 @@ final class LocalTargetSchema {
     static Path socket(String text) throws BadValueException {
         if (!text.startsWith(UNIX + "/")) {
             throw new BadValueException(
-                    "must be unix: followed by the absolute path of a socket, such as unix:/run/app.sock, not "
+                    "must be 'unix:' followed by the absolute path of a socket, such as unix:/run/app.sock, not "
                             + QuotedText.quote(text));
         }
         Path path = absolute(text.substring(UNIX.length()));
@@ -165,7 +166,7 @@ final class LocalTargetSchema {
         }
         if (application.has(FILES)) {
             if (application.is(ApplicationSchema.PROTOCOL, protocol -> protocol != ApplicationProtocol.HTTP)) {
-                problems.add(application, ApplicationSchema.PROTOCOL, "must be http when 'files' is set; remove it");
+                problems.add(application, ApplicationSchema.PROTOCOL, "must be 'http' when 'files' is set; remove it");
             }
             if (application.has(ApplicationSchema.PROXY_PROTOCOL)) {
                 problems.add(
@@ -204,8 +205,9 @@ final class LocalTargetSchema {
             problems.add(
                     values,
                     key,
-                    QuotedText.quote(path.toString()) + " is not within backend-config.allowed-dirs; add its"
-                            + " directory there and restart Scrimp LB");
+                    QuotedText.quote(path.toString())
+                            + " is not within backend-config.allowed-dirs; add its directory to that list and"
+                            + " restart Scrimp LB");
         }
     }
 

@@ -38,7 +38,7 @@ public final class ProviderSchema {
             "region",
             ScalarTypes.TEXT,
             "Region of the bucket. Default: $AWS_REGION, otherwise $AWS_DEFAULT_REGION, otherwise"
-                    + " us-east-1 if endpoint is set.");
+                    + " us-east-1 if 'endpoint' is set.");
     static final Key<String> KEY =
             Key.of("key", ScalarTypes.TEXT, "Name of the object that stores the addresses. Default: scrimplb.");
     static final Key<URI> ENDPOINT =
@@ -46,8 +46,8 @@ public final class ProviderSchema {
     static final Key<Boolean> PATH_STYLE = Key.of(
             "path-style",
             ScalarTypes.BOOLEAN,
-            "Puts the name of the bucket into the path instead of the host name. Default: true if endpoint"
-                    + " is set or the name has a dot.");
+            "Puts the name of the bucket into the path instead of the host name. Default: true if"
+                    + " 'endpoint' is set or the bucket name has a dot.");
     static final Key<URI> URL = Key.of("url", ScalarTypes.URL, "URL at which the addresses are stored.")
             .mandatory();
     static final Key<String> TOKEN = Key.of("token", ScalarTypes.TEXT, "Bearer token that is sent to the server.")
@@ -55,7 +55,7 @@ public final class ProviderSchema {
     static final Key<Boolean> WRITABLE = Key.of(
             "writable",
             ScalarTypes.BOOLEAN,
-            "Lets load balancers publish their address there with PUT. Default: false.");
+            "Lets load balancers publish their address to the server with PUT. Default: false.");
     static final Key<String> NAME = Key.of(
                     "name",
                     ScalarTypes.TEXT,

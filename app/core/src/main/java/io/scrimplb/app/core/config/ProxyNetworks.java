@@ -53,8 +53,9 @@ public final class ProxyNetworks {
             case "private" -> networks(PRIVATE);
             default ->
                 List.of(AddressRange.parse(text)
-                        .orElseThrow(() -> new BadValueException(
-                                "must be a network such as 10.0.0.0/8 or fd00::/8, or the preset cloudflare or private, not "
+                        .orElseThrow(() ->
+                                new BadValueException("must be a network such as 10.0.0.0/8 or fd00::/8, or the preset"
+                                        + " 'cloudflare' or 'private', not "
                                         + QuotedText.quote(text))));
         };
     }

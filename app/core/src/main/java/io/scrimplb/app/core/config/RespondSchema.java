@@ -76,7 +76,7 @@ final class RespondSchema {
             ObjectType.optional(PATH, HOST)
                     .checkedBy(values -> values.has(PATH) || values.has(HOST)
                             ? Optional.empty()
-                            : Optional.of("is empty; add path or host")),
+                            : Optional.of("is empty; add 'path' or 'host'")),
             "Rewrites the path or host sent to the application, and reverses the change in its redirects"
                     + " and cookies.");
 
@@ -90,7 +90,7 @@ final class RespondSchema {
         if (REDIRECTS.contains(status) != respond.has(LOCATION)) {
             return Optional.of(
                     respond.has(LOCATION)
-                            ? "a location needs the status 301, 302, 303, 307 or 308, not " + status
+                            ? "'location' needs the status 301, 302, 303, 307 or 308, not " + status
                             : "the status " + status + " is a redirect; add a location");
         }
         return respond.has(BODY) && (status == 204 || status == 205 || status == 304)

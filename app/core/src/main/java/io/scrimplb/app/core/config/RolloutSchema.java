@@ -43,8 +43,8 @@ final class RolloutSchema {
     static final Key<List<Integer>> STEPS = Key.of(
                     "steps",
                     new ListType<>("percentages", ScalarTypes.PERCENT),
-                    "Share of the clients that the new version gets at each step. It is promoted after the"
-                            + " last step.")
+                    "Share of the clients that the new version gets at each step. The version is promoted"
+                            + " after the last step.")
             .defaultsTo("5%,25%,50%,100%");
 
     static final Key<Values> AUTOMATIC = Key.of(
@@ -73,8 +73,8 @@ final class RolloutSchema {
                                     "How much the new version's median response time may exceed that of"
                                             + " the current version.")
                             .defaultsTo("50%")),
-            "Promotes a new compatible version step by step, or rolls it back. Use it instead of 'canary'."
-                    + " Set it to an empty object, {}, to use the default settings. Off by default.");
+            "Promotes a new compatible version step by step, or rolls it back. Use this key instead of"
+                    + " 'canary'. Set it to an empty object, {}, to use the default settings. Off by default.");
 
     static final Key<Values> ROLLOUT = Key.of(
             "rollout",
@@ -87,8 +87,9 @@ final class RolloutSchema {
                     Key.of(
                                     "prefer",
                                     ScalarTypes.choice("preference", RolloutSettings.Prefer.class),
-                                    "Which of the compatible versions gets the requests. The other versions get only the requests"
-                                            + " that it cannot take. Has no effect if 'canary' or 'automatic' is set.")
+                                    "Which of the compatible versions gets the requests. The other"
+                                            + " versions get only the requests that the preferred version cannot"
+                                            + " take. Has no effect if 'canary' or 'automatic' is set.")
                             .defaultsTo("none"),
                     Key.of(
                             "canary",
@@ -97,8 +98,8 @@ final class RolloutSchema {
                     Key.of(
                                     "canary-key",
                                     BalanceSchema.HASH_KEY_TYPE,
-                                    "Requests with the same value get the same version. If the value is"
-                                            + " missing, the client's address is used.")
+                                    "Requests with the same value for this key get the same version. If"
+                                            + " the value is missing, the client's address is used.")
                             .defaultsTo("client"),
                     Key.of(
                             "pin",

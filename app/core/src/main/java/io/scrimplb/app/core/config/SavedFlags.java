@@ -92,7 +92,8 @@ public final class SavedFlags {
             throw problem(
                     file,
                     key,
-                    "would be replaced by --join HOST; leave out the flag, or first remove provider and provider-config");
+                    "would be replaced by --join HOST; leave out the flag, or first remove 'provider' and"
+                            + " 'provider-config'");
         }
     }
 

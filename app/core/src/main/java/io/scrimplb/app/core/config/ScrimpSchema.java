@@ -55,8 +55,8 @@ public final class ScrimpSchema {
                     "cluster-secret",
                     SecretChecks.SECRET,
                     "Secret shared by all members, used to authenticate them and to encrypt cluster"
-                            + " traffic. Default: the secret stored in state-dir, which a load balancer generates if"
-                            + " it has neither a provider nor --join.")
+                            + " traffic. Default: the secret stored in state-dir. A load balancer generates that"
+                            + " secret if neither 'provider' nor --join is set.")
             .masked();
     static final Key<String> PREVIOUS_CLUSTER_SECRET = Key.of(
                     "previous-cluster-secret",
@@ -73,15 +73,15 @@ public final class ScrimpSchema {
     static final Key<JoinToken> JOIN_TOKEN = Key.of(
                     "join-token",
                     SecretChecks.JOIN_TOKEN,
-                    "Lets a backend join without the secret, and limits what it may offer. Create one with"
-                            + " 'scrimp token create'.")
+                    "Lets a backend join without the secret, and limits what the backend may offer."
+                            + " Create a token with 'scrimp token create'.")
             .masked();
     static final Key<Invitation> INVITATION = Key.of(
                     "invitation",
                     SecretChecks.INVITATION,
-                    "Invitation printed by 'scrimp invite', equivalent to passing it to --join. It is used"
-                            + " on the first start and can be left in the file afterwards. It replaces"
-                            + " cluster-secret and join-token.")
+                    "Invitation printed by 'scrimp invite'. Setting this key is equivalent to using"
+                            + " --join. The invitation is used on the first start and can be left in the file"
+                            + " afterwards. It replaces cluster-secret and join-token.")
             .masked();
     static final Key<InetAddress> ADVERTISE_ADDRESS = Key.of(
             "advertise-address",
@@ -104,8 +104,9 @@ public final class ScrimpSchema {
     public static final Key<String> RESOLVER = Key.of(
                     "resolver",
                     NetworkTypes.RESOLVER,
-                    "How this member determines its own address, which it publishes and, if it listens on all"
-                            + " addresses, advertises to other members. 'auto' uses the source address of the default route.")
+                    "How this member determines its own address. The address is published to the"
+                            + " provider. A member that listens on all addresses also advertises this address to"
+                            + " other members. 'auto' uses the source address of the default route.")
             .defaultsTo("auto");
     static final Key<Optional<HostPort>> ADMIN_ADDRESS = Key.of(
             "admin-address",
@@ -150,25 +151,27 @@ public final class ScrimpSchema {
     static final Key<Boolean> ONLY_CONTAINERS = Key.of(
                     "only-containers",
                     ScalarTypes.BOOLEAN,
-                    "Makes a backend ignore the keys 'application-config-dir' and 'applications', because the load"
-                            + " balancer on its machine reads them. The backend still announces its containers and the"
-                            + " applications given to it with --app or scrimp add. Load balancers ignore this key.")
+                    "Makes a backend ignore the keys 'application-config-dir' and 'applications', because"
+                            + " the load balancer on its machine reads them. The backend still announces its"
+                            + " containers and the applications given to it with --app or 'scrimp add'. Load"
+                            + " balancers ignore this key.")
             .defaultsTo("false");
     static final Key<Duration> BACKEND_DRAIN = Key.of(
                     "drain",
                     TimeoutSchema.TIMEOUT,
-                    "Time for running requests to finish when the backend stops, and for scrimp drain --wait.")
+                    "Time for running requests to finish when the backend stops, and for 'scrimp drain --wait'.")
             .defaultsTo("30s");
     static final Key<Values> BACKEND_TIMEOUTS = Key.of("timeouts", ObjectType.implied(BACKEND_DRAIN), "Time limits.");
     static final Key<TunnelMode> TUNNEL = Key.of(
             "tunnel",
             ScalarTypes.choice("mode", TunnelMode.class),
             "If set to 'on', the backend connects to the load balancers, and requests come back encrypted"
-                    + " through these connections. If set to 'auto', a load balancer connects directly instead when it"
-                    + " can reach the backend over a private network. Requires cluster-secret or join-token. The"
-                    + " default is auto for a backend with a join-token, and for a load balancer's own applications."
-                    + " It is also auto for a backend with a cluster-secret that joins only its own machine and sets"
-                    + " neither bind-address nor advertise-address. Otherwise it is off.");
+                    + " through these connections. If set to 'auto', a load balancer connects directly instead when"
+                    + " it can reach the backend over a private network. Requires cluster-secret or join-token. The"
+                    + " default is 'auto' for a backend with a join-token, and for a load balancer's own"
+                    + " applications. It is also 'auto' for a backend with a cluster-secret that joins only its own"
+                    + " machine and sets neither bind-address nor advertise-address. Otherwise the default is"
+                    + " 'off'.");
     static final Key<Values> BACKEND_CONFIG = Key.of(
             "backend-config",
             backendWith(List.of()),

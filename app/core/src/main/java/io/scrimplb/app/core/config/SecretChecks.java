@@ -65,8 +65,8 @@ public final class SecretChecks {
             problems.add(
                     root,
                     ScrimpSchema.PREVIOUS_CLUSTER_SECRET,
-                    "is set without cluster-secret; it is needed only while the secret changes, so rename it to"
-                            + " cluster-secret");
+                    "is set without cluster-secret; rename it to cluster-secret, because a previous"
+                            + " secret is needed only while you change secrets");
         }
         if (!isClosed(root) && role.equals(Optional.of(Role.BACKEND))) {
             root.find(ScrimpSchema.BACKEND_CONFIG)

@@ -75,7 +75,7 @@ final class SettingsSchema {
             return text;
         }
         throw new BadValueException(
-                "must be a path such as /healthz without spaces and #, not " + QuotedText.quote(text));
+                "must be a path such as /healthz, without spaces or '#', not " + QuotedText.quote(text));
     });
 
     static final Key<Values> HEALTH = Key.of(
@@ -130,13 +130,13 @@ final class SettingsSchema {
                             : Optional.of(ScalarTypes.duration(Duration.ofMillis(100), HOUR)
                                     .parse(text))),
             "Time without a response after which a request such as GET, PUT or DELETE is retried on"
-                    + " another endpoint. It may then run twice. Off by default.");
+                    + " another endpoint. The request may then run twice. Off by default.");
     static final Key<Boolean> ALWAYS_REUSE = Key.of(
                     "always-reuse",
                     ScalarTypes.BOOLEAN,
                     "If false, a request that cannot be retried, such as a POST, always uses a new"
-                            + " connection to an http application, so that it does not fail if the application stops"
-                            + " without draining. It is false for containers.")
+                            + " connection to an http application. This prevents the request from failing if the"
+                            + " application stops without draining. The setting is false for containers.")
             .defaultsTo("true");
     static final Key<Boolean> REUSE_CONNECTIONS = Key.of(
                     "reuse-connections",
@@ -149,7 +149,8 @@ final class SettingsSchema {
                     "slow-start",
                     ScalarTypes.duration(Duration.ZERO, HOUR),
                     "Time over which a new endpoint ramps up to its full share of the requests, if there"
-                            + " are at least two others. 0s gives it the full share at once.")
+                            + " are at least two other endpoints. With 0s, a new endpoint gets its full share at"
+                            + " once.")
             .defaultsTo("30s");
     static final Key<Integer> MAX_IN_FLIGHT = Key.of(
             "max-in-flight",

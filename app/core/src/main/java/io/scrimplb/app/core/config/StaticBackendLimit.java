@@ -34,7 +34,8 @@ public final class StaticBackendLimit {
                 ? Optional.empty()
                 : Optional.of(
                         count + " static backends do not fit into the memory of this load balancer, which has room for "
-                                + MAX + "; raise limits.memory and restart it, or remove some");
+                                + MAX + "; raise limits.memory and restart the load balancer, or remove some"
+                                + " static backends");
     }
 
     /**

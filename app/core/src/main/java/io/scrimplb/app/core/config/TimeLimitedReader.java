@@ -46,9 +46,8 @@ public final class TimeLimitedReader {
      */
     public <T> T read(Callable<T> reading) throws IOException {
         if (!threads.tryAcquire()) {
-            throw new IOException(
-                    "too many other file reads are blocked, for example on pipes or files on an unreachable"
-                            + " network; remove them and restart");
+            throw new IOException("too many other file reads are blocked, for example on pipes or files on an"
+                    + " unreachable network; remove those files and restart");
         }
         Future<T> task;
         try {

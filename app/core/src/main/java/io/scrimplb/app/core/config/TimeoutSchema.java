@@ -37,8 +37,8 @@ final class TimeoutSchema {
     static final Key<Duration> TENANT_MAXIMUM = Key.of(
                     "tenant-maximum",
                     LONG_TIMEOUT,
-                    "Longest timeout that a tenant can set for its application. If the load balancer's own"
-                            + " timeout is longer, that value is allowed too.")
+                    "Longest timeout that a tenant can set for its application. If the load balancer's"
+                            + " own timeout is longer, a tenant may also use that value.")
             .defaultsTo("10m");
 
     static final Key<Duration> OWN_FIRST_BYTE = FIRST_BYTE.inherited();

@@ -68,8 +68,8 @@ public final class TlsSchema {
     static final Key<Boolean> HTTP3 = Key.of(
                     "http3",
                     ScalarTypes.BOOLEAN,
-                    "Whether clients may use HTTP/3. Each port with TLS then also listens on UDP: open it in the"
-                            + " firewall. Only on Linux.")
+                    "Whether clients may use HTTP/3. Each port with TLS then also listens on UDP, so open"
+                            + " that UDP port in the firewall. Only on Linux.")
             .defaultsTo("false");
 
     public static final Key<String> ACCOUNT_EMAIL = Key.of(
@@ -151,8 +151,7 @@ public final class TlsSchema {
             problems.add(
                     account,
                     ACCOUNT_TERMS,
-                    "must be true to order certificates; read and accept the CA's terms of service, or"
-                            + " remove acme");
+                    "must be true to order certificates; read and accept the CA's terms of service, or remove 'acme'");
         }
         account.find(ACCOUNT_EMAIL)
                 .filter(email -> !email.matches("[^\\s@,?]+@[^\\s@,?]+"))

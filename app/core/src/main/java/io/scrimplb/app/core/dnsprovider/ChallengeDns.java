@@ -118,7 +118,8 @@ public final class ChallengeDns {
         }
         if (!target.equals(name) && !permitted.test(target)) {
             throw new IOException(name + " is a CNAME for " + target
-                    + ", which is outside the domains of the backend's token; add it to them, or remove the CNAME");
+                    + ", which is outside the domains of the backend's token; use a token that includes the"
+                    + " CNAME's target, or remove the CNAME");
         }
         return new TxtRecord(zoneOf(target, start), target, value);
     }

@@ -46,7 +46,7 @@ record CloudflareStore(JsonApi api) implements RecordListStore {
         List<JsonNode> zones = named("/zones?name=" + zone, zone);
         if (zones.isEmpty()) {
             throw new IOException("the Cloudflare token has no access to the zone " + zone
-                    + "; give it the permissions Zone Read and DNS Edit for that zone");
+                    + "; give the token the permissions Zone Read and DNS Edit for that zone");
         }
         return zones.get(0).path("id").asText();
     }

@@ -81,8 +81,8 @@ final class Rfc2136Store implements ProviderStore {
         byte[] wire = exchange(update.toWire());
         Message response = new Message(wire);
         if (response.getRcode() == Rcode.YXRRSET) {
-            throw new IOException(
-                    config.server() + " has a CNAME or NS record for the name, which hides other records; remove it");
+            throw new IOException(config.server()
+                    + " has a CNAME or NS record for the name, which hides other records; remove that record");
         }
         if (response.getRcode() != Rcode.NOERROR) {
             TSIGRecord signature = response.getTSIG();

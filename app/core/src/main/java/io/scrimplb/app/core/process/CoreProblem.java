@@ -33,7 +33,7 @@ public enum CoreProblem implements ProblemCode {
             "configuration conflict",
             "Two changes to {name} are in conflict",
             "Both changes set the same key, and only the later value is in effect.",
-            "Choose one of them in the console or at /api/v1/config/{name}/conflicts.")),
+            "Choose one of the changes in the console or at /api/v1/config/{name}/conflicts.")),
     SHARED_CONFIGURATION_INVALID(warning(
             "shared configuration",
             "Part of the shared configuration has no effect on {machine}",
@@ -58,7 +58,7 @@ public enum CoreProblem implements ProblemCode {
             "certificates",
             "A domain has no certificate on {machine}",
             "No certificate covers {domains}, so browsers refuse the connection.",
-            "Add a certificate under 'certificates' in the configuration, or turn on acme.")),
+            "Add a certificate under 'certificates' in the configuration, or turn on 'acme'.")),
     CERTIFICATE_MISSING(
             error("certificate", "The certificate {name} is missing", "", "").withCondition("unusable")),
     CERTIFICATE_NOT_REPLACED(warning(
@@ -105,13 +105,13 @@ public enum CoreProblem implements ProblemCode {
             "credential",
             "{machine} may be unable to rejoin after a restart",
             "Its join-token is valid only until {time}, and it cannot save a credential of its own.",
-            "Give it a writable state directory, or a new token from 'scrimp token create'.")),
+            "Give the machine a writable state directory, or a new token from 'scrimp token create'.")),
     JOIN_TOKEN_EXPIRED(error(
                     "credential",
                     "{host} at {address} cannot join",
                     "Its join-token expired at {time}.",
-                    "Give it a new token from 'scrimp token create', or run 'scrimp invite' on a load balancer and"
-                            + " run the printed command on that machine.")
+                    "Give the machine a new token from 'scrimp token create', or run 'scrimp invite' on a"
+                            + " load balancer and run the printed command on that machine.")
             .withCondition("refused")),
     REVOKED_MACHINE_CONNECTING(warning(
                     "credential",
@@ -134,15 +134,15 @@ public enum CoreProblem implements ProblemCode {
                     "backend",
                     "The backend on {name} is gone",
                     "The backend on {name} is not connected.",
-                    "Check that the machine is running, and start its backend. If it is gone for good, look it up"
-                            + " with 'scrimp members' and remove it with 'scrimp revoke'.")
+                    "Check that the machine is running, and start its backend. If the machine is gone for"
+                            + " good, look it up with 'scrimp members' and remove it with 'scrimp revoke'.")
             .withCondition(Problem.AWAY)),
     BACKEND_GONE(warning(
                     "backend",
                     "The backend on {name} is gone",
                     "It is not connected to any load balancer.",
-                    "Check that the machine is running, and start its backend. If it is gone for good, run 'scrimp"
-                            + " revoke {member}'.")
+                    "Check that the machine is running, and start its backend. If the machine is gone for"
+                            + " good, run 'scrimp revoke {member}'.")
             .withCondition(Problem.AWAY)),
     NO_NETWORK_ADDRESS(warning(
             "address",

@@ -62,11 +62,11 @@ class AnnouncementRequestTest {
         {'when': {'suffixes': '*.php'}, 'respond': 404}       | such as .php
         {'when': {'headers': {'A': '*b*'}}, 'respond': 404}   | an exact value or a prefix
         {'respond': 301}                                      | add a location
-        {'respond': {'status': 200, 'location': '/a'}}        | a location needs the status 301
+        {'respond': {'status': 200, 'location': '/a'}}        | 'location' needs the status 301
         {'respond': {'location': 'example.com'}}              | must begin with https://
         {'respond': {'location': 'https://a$request_uri'}}    | write {path}{query}
         {'redir': '/a'}                                       | use "respond" in an entry
-{'rewrite': {}}                                       | add path or host
+{'rewrite': {}}                                       | add 'path' or 'host'
         {'rewrite': {'path': '/a/../b'}}                      | dot segment
         {'rewrite': {'host': 'a b'}}                          | rewrite.host
         """)

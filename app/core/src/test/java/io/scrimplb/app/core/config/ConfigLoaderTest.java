@@ -65,7 +65,7 @@ class ConfigLoaderTest {
 
         assertThat(loaded.config().loadBalancer().transport()).isEqualTo(Transport.AUTO);
         assertThat(loaded.warnings())
-                .containsOnlyOnce("load-balancer-config.transport: io_uring is no longer supported, so auto is used;"
+                .containsOnlyOnce("load-balancer-config.transport: io_uring is no longer supported, so 'auto' is used;"
                         + " remove the key");
     }
 

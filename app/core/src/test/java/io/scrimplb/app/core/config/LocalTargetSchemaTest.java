@@ -31,13 +31,13 @@ final class LocalTargetSchemaTest {
                     'files': '/srv', 'address': 'unix:/s' | files: cannot be set together with address
                     'files': 'srv' | files.dir: must be a path that begins with /
                     'files': {'listing': true} | files.dir: is required
-                    'files': {'dir': '/srv', 'fallback': '/../x'} | files.fallback: must be the path of a file within dir
+                    'files': {'dir': '/srv', 'fallback': '/../x'} | files.fallback: must be the path of a file within 'dir'
                     'files': {'dir': '/srv', 'fallback': '/index.php?$args'} | without a query
                     'files': {'dir': '/srv', 'index': '../x'} | must be the name of a file
-                    'files': {'dir': '/srv', 'php': '/run/php.sock'} | files.php: must be unix: followed by the absolute path
-                    'files': '/srv', 'protocol': 'h2c' | protocol: must be http when 'files' is set
+                    'files': {'dir': '/srv', 'php': '/run/php.sock'} | files.php: must be 'unix:' followed by the absolute path
+                    'files': '/srv', 'protocol': 'h2c' | protocol: must be 'http' when 'files' is set
                     'files': '/srv', 'proxy-protocol': 'v2' | proxy-protocol: cannot be combined with 'files'
-                    'address': 'unix:app.sock' | address[0]: must be unix: followed by the absolute path
+                    'address': 'unix:app.sock' | address[0]: must be 'unix:' followed by the absolute path
                     """)
     void aMistakeGetsOneLine(String keys, String expected) {
         String file = json("{'backend-config': {'applications': [{'name': 'a', " + keys + "}]}}");

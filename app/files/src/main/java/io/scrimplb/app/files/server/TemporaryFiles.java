@@ -78,7 +78,7 @@ public final class TemporaryFiles {
         void append(ByteBuf bytes) throws NoSpaceException {
             size += bytes.readableBytes();
             if (usedBytes.addAndGet(bytes.readableBytes()) > directory.toFile().getUsableSpace()) {
-                throw new NoSpaceException(directory, "they would take more than half of the free space");
+                throw new NoSpaceException(directory, "temporary files would take more than half of the free space");
             }
             try {
                 while (bytes.isReadable()) {

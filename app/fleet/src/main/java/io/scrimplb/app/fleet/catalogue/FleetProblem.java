@@ -76,7 +76,7 @@ public enum FleetProblem implements ProblemCode {
             "{machine} cannot ask for client certificates",
             "{application} sets client-ca, but only the load balancers at the top of a tree can ask for a"
                     + " certificate. Clients that connect through the parents get 503.",
-            "Set that filter at the top of the tree instead.")),
+            "Set that filter on the load balancers at the top of the tree instead.")),
     DATABASE_NOTIFICATIONS_LOST(warning(
             "shared configuration",
             "{machine} is polling the database",
@@ -129,7 +129,7 @@ public enum FleetProblem implements ProblemCode {
             "orchestrator",
             "The orchestrator on {machine} has no majority",
             "The orchestrator sees only {present} of {known} load balancers.",
-            "If the others are gone for good, send POST /api/v1/orchestrator/forget.")),
+            "If the other load balancers are gone for good, send POST /api/v1/orchestrator/forget.")),
     ORCHESTRATOR_PRIMARY_AWAY(warning(
             "orchestrator",
             "The primary orchestrator is away",

@@ -206,7 +206,7 @@ public final class StoreCommand {
                 .println("copied " + moved.documents() + " documents with " + moved.revisions() + " revisions to "
                         + place);
         context.out()
-                .println(
-                        "now set the type of the store to " + type + " and restart each load balancer, this one first");
+                .println("now set the type of the store to " + type
+                        + " and restart each load balancer, starting with this one");
     }
 }

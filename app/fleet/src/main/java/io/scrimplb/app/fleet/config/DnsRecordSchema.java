@@ -31,8 +31,8 @@ final class DnsRecordSchema {
     private static final Key<String> VALUE = Key.of(
                     "value",
                     ScalarTypes.TEXT,
-                    "Value of the record: for example, '0 issue letsencrypt.org' for caa, a host name for"
-                            + " cname, '10 mail.example.com' for mx, or unquoted text for txt.")
+                    "Value of the record, such as '0 issue letsencrypt.org' (CAA), a host name (CNAME),"
+                            + " '10 mail.example.com' (MX) or unquoted text (TXT).")
             .mandatory();
     static final Key<List<Values>> RECORDS = Key.of(
             "records",

@@ -88,8 +88,9 @@ public final class DnsSchema implements ConfigSection {
     static final Key<Duration> MAX_STOP_WAIT = Key.of(
                     "max-stop-wait",
                     ScalarTypes.duration(Duration.ZERO, Duration.ofMinutes(10)),
-                    "Maximum time that a stopping load balancer keeps serving after its removal from DNS, while it"
-                            + " waits for the TTL to expire. Set it on the load balancers on which dns.address or dns.update is configured.")
+                    "Maximum time that a stopping load balancer keeps serving after its removal from DNS,"
+                            + " while it waits for the TTL to expire. Set this key on the load balancers that have"
+                            + " dns.address or dns.update.")
             .defaultsTo("12s");
     static final Key<Boolean> HAND_OUT = Key.of(
                     "hand-out",
@@ -111,11 +112,11 @@ public final class DnsSchema implements ConfigSection {
     private static final Key<String> PARENT = Key.of(
             "zone",
             NetworkTypes.EXACT_DOMAIN,
-            "The zone at that provider which contains the name, such as example.com. Default: the name itself.");
+            "Zone at the DNS provider that contains dns.zone, such as example.com. Default: the value of dns.zone.");
     static final Key<Values> UPDATE = Key.of(
             "update",
             DnsProviderSchema.object(PROVIDER, PARENT, DnsProviderSchema.COMMAND),
-            "Keeps the name's A and AAAA records up to date on an external name server.");
+            "Keeps the A and AAAA records of dns.zone up to date on an external name server.");
 
     static final Key<Values> DNS = Key.of(
             "dns",
@@ -157,7 +158,7 @@ public final class DnsSchema implements ConfigSection {
     public void check(Values dns, Values root, ProblemList problems) {
         boolean publishesRecords = dns.has(ADDRESS) || dns.has(UPDATE);
         if (publishesRecords && !dns.has(ZONE)) {
-            problems.add(dns, ZONE, "is required with address or update; write a name such as lb.example.com");
+            problems.add(dns, ZONE, "is required with 'address' or 'update'; write a name such as lb.example.com");
         }
         if (!publishesRecords && dns.has(ZONE)) {
             problems.add(
@@ -170,7 +171,7 @@ public final class DnsSchema implements ConfigSection {
             Stream.of(NAMES, DnsRecordSchema.RECORDS, NAME_SERVERS)
                     .filter(key -> dns.is(key, list -> !list.isEmpty()))
                     .forEach(key -> problems.add(
-                            dns, key, "has no effect unless address is set; add these records at your DNS provider"));
+                            dns, key, "has no effect unless 'address' is set; add these records at your DNS provider"));
         }
         dns.find(ZONE).ifPresent(zone -> {
             checkNames(dns, zone, problems);

@@ -42,8 +42,8 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<Metric> METRIC = Key.of(
             "metric",
             ScalarTypes.choice("metric", Metric.class),
-            "Metric to watch, averaged over the machines: cpu or memory in percent, requests per second,"
-                    + " or bandwidth in Mbit/s. p99 is the latency of the slowest machine, in ms.");
+            "Metric to watch, averaged over the machines: 'cpu' or 'memory' in percent, 'requests' per"
+                    + " second, or 'bandwidth' in Mbit/s. 'p99' is the latency of the slowest machine, in ms.");
     private static final Key<String> QUERY = Key.of(
             "query", ScalarTypes.TEXT, "PromQL query that returns a single value. Use either this key or 'metric'.");
     private static final Key<Double> ABOVE = Key.of(
@@ -72,7 +72,7 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<URI> URL = Key.of(
             "url",
             ScalarTypes.URL,
-            "For webhook: URL that receives the requests to add and remove machines. For a cloud:"
+            "For 'webhook': URL that receives the requests to add and remove machines. For a cloud:"
                     + " overrides the URL of its API.");
     private static final Key<String> TOKEN = Key.of(
                     "token", DnsProviderSchema.BEARER, "For a cloud or a webhook: the bearer token.")
@@ -114,7 +114,7 @@ public final class OrchestratorSchema implements ConfigSection {
                     "drain-time",
                     "1m",
                     "How long a machine is drained before it is stopped, and how long it is then given to"
-                            + " shut down. Make it longer than the TTL in DNS and than timeouts.drain."),
+                            + " shut down. This time should exceed both the DNS TTL and timeouts.drain."),
             time(
                     "lost-after",
                     "10m",
@@ -133,8 +133,8 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<String> PRIMARY = Key.of(
             "primary",
             ScalarTypes.TEXT,
-            "Host name of the one member that adds and removes machines. Required, unless the store is postgresql or"
-                    + " dry-run is true.");
+            "Host name of the one member that adds and removes machines. Required unless the store is"
+                    + " 'postgresql' or 'dry-run' is true.");
     private static final Key<Boolean> DRY_RUN = Key.of(
                     "dry-run",
                     ScalarTypes.BOOLEAN,
@@ -199,7 +199,7 @@ public final class OrchestratorSchema implements ConfigSection {
             }
             for (Values rule : application.find(RULES).orElse(List.of())) {
                 if (rule.is(METRIC, Metric.BANDWIDTH::equals)) {
-                    problems.add(rule, METRIC, "bandwidth is not measured for an application; use a query");
+                    problems.add(rule, METRIC, "'bandwidth' is not measured for an application; use 'query' instead");
                 }
             }
         }

@@ -35,7 +35,7 @@ public final class ParentsSchema implements ConfigSection {
                     "join-token",
                     SecretChecks.JOIN_TOKEN,
                     "Lets this load balancer join the parents' cluster, and limits what it may offer"
-                            + " there. Create one with 'scrimp token create' on a parent.")
+                            + " there. Create a token with 'scrimp token create' on a parent.")
             .masked();
     static final Key<String> CLUSTER_SECRET = Key.of(
                     "cluster-secret",
@@ -53,7 +53,8 @@ public final class ParentsSchema implements ConfigSection {
     static final Key<Integer> PORT = Key.of(
                     "port",
                     NetworkTypes.BIND_PORT,
-                    "Port of this member in the parents' cluster. If it is in use, the next free one is taken. 0 lets the system choose.")
+                    "Port of this member in the parents' cluster. If the port is in use, the next free"
+                            + " one is taken. 0 lets the system choose.")
             .defaultsTo("10000");
     static final Key<InetAddress> ADVERTISE_ADDRESS = Key.of(
             "advertise-address",
@@ -75,7 +76,7 @@ public final class ParentsSchema implements ConfigSection {
             ScalarTypes.choice("mode", TunnelMode.class),
             "Whether requests from the parents arrive through an encrypted tunnel that this load balancer"
                     + " opens, as with a backend's tunnel setting. Requires join-token or cluster-secret. Default:"
-                    + " auto with a join-token, otherwise off.");
+                    + " 'auto' with a join-token, otherwise 'off'.");
 
     static final Key<Values> PARENTS = Key.of(
             "parents",
@@ -107,8 +108,9 @@ public final class ParentsSchema implements ConfigSection {
             problems.add(
                     parents,
                     PROVIDER,
-                    "dummy stores no addresses, so this load balancer finds no parents; use manual and write their addresses in"
-                            + " provider-config, or use the provider that the parents use: file, s3, http or dns");
+                    "'dummy' stores no addresses, so this load balancer finds no parents; use 'manual'"
+                            + " and write the parents' addresses in provider-config, or use the provider that the"
+                            + " parents use: file, s3, http or dns");
         }
         new SecretChecks(problems).checkStrength(root, parents, CLUSTER_SECRET);
         if (parents.has(CLUSTER_SECRET) && parents.has(JOIN_TOKEN)) {

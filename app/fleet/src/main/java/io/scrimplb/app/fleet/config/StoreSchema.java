@@ -67,8 +67,8 @@ public final class StoreSchema implements ConfigSection {
             problems.add(
                     store,
                     URL,
-                    "must not contain credentials, because the URL is not masked in output; use the keys user and"
-                            + " password");
+                    "must not contain credentials, because the URL is not masked in output; use the keys"
+                            + " 'user' and 'password'");
         } else if (store.is(URL, url -> !url.startsWith("jdbc:postgresql://"))) {
             problems.add(store, URL, "must look like jdbc:postgresql://HOST:5432/DATABASE");
         }

@@ -35,11 +35,11 @@ public final class VirtualIpSchema implements ConfigSection {
     static final Key<List<VirtualIpConfig.Address>> ADDRESS = Key.of(
                     "address",
                     new ListType<>("addresses", WITH_PREFIX),
-                    "The address, such as 198.51.100.10/24, or several that move together. Load balancers with the"
-                            + " same first address share them.")
+                    "Virtual IP address, such as 198.51.100.10/24, or a list of addresses that move"
+                            + " together. Load balancers that list the same first address share the virtual IP.")
             .mandatory();
-    static final Key<String> INTERFACE =
-            Key.of("interface", DEVICE, "Network interface to which the address is assigned. Optional if hook is set.");
+    static final Key<String> INTERFACE = Key.of(
+            "interface", DEVICE, "Network interface to which the address is assigned. Optional if 'hook' is set.");
     static final Key<Path> HOOK = Key.of(
             "hook",
             ScalarTypes.FILE,
@@ -67,7 +67,7 @@ public final class VirtualIpSchema implements ConfigSection {
             problems.add(values, ADDRESS, "is empty; write an address such as 198.51.100.10/24");
         }
         if (!values.has(INTERFACE) && !values.has(HOOK)) {
-            problems.add(values, INTERFACE, "is required without a hook; 'ip address' lists the interfaces");
+            problems.add(values, INTERFACE, "is required unless 'hook' is set; 'ip address' lists the interfaces");
         }
     }
 

@@ -125,7 +125,10 @@ public final class OrchestratorFeature implements Feature {
     private Reply forget() {
         Orchestrator running = orchestrator;
         return running != null && running.forgetAbsent()
-                ? Reply.text(202, "the master no longer waits for load balancers or earlier orders")
+                ? Reply.text(
+                        202,
+                        "the master no longer waits for absent load balancers or for machines that were ordered"
+                                + " earlier")
                 : Reply.text(409, "this load balancer is not the master; GET " + PATH + " shows which one is");
     }
 

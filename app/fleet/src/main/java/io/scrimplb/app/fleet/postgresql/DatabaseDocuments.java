@@ -169,8 +169,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
         if (known.isUnknownTo(read)) {
             // The database contains none of the documents that this load balancer knows. Treat that as an error,
             // because a wrong URL or a lost database is more likely than a deliberate removal of everything.
-            throw new SQLException("it has none of the documents that this load balancer knows; restore it, or stop all"
-                    + " load balancers and delete " + copy);
+            throw new SQLException(
+                    "it has none of the documents that this load balancer knows; restore the database, or stop"
+                            + " all load balancers and delete " + copy);
         }
         Optional<String> tooLarge = read.equals(known) ? Optional.empty() : read.tooLarge();
         unfit = tooLarge.map(why -> Map.of(read.position(), why)).orElse(Map.of());
@@ -244,8 +245,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
             } else if (state.equals("55P03")) {
                 throw new StoreException(
                         Kind.UNAVAILABLE,
-                        "the change was not saved, because an open transaction in the database has changed"
-                                + " scrimp.documents; commit or roll it back, then retry your change");
+                        "the change was not saved, because an open transaction in the database has"
+                                + " changed scrimp.documents; commit or roll back that transaction, then retry your"
+                                + " change");
             } else if (state.startsWith("54")) {
                 throw new StoreException(Kind.LIMIT, Database.reason(e));
             } else if (state.startsWith("22")) {

@@ -49,9 +49,9 @@ import org.slf4j.LoggerFactory;
 public final class PostgresStore implements ConfigStore {
     public static final Descriptor CONFIG_WAY = new Descriptor(
             "scrimp_config_way",
-            "How configuration changes reach this load balancer: push (the database notifies it), pull (it"
-                    + " polls the database), cluster (another load balancer forwards them) or copy (none arrive, so"
-                    + " it uses its last copy). The current mode has the value 1, and the others 0. Only with"
+            "How configuration changes reach this load balancer: 'push' (database notifications), 'pull'"
+                    + " (polling), 'cluster' (through another load balancer) or 'copy' (no changes arrive, so the"
+                    + " last good copy is used). The current mode has the value 1, and the others 0. Only with"
                     + " PostgreSQL.");
     public static final Descriptor CONFIG_SERIAL = new Descriptor(
             "scrimp_config_serial",

@@ -99,7 +99,7 @@ public final class StoreMaintenance {
         }
         throw new StoreException(
                 StoreException.Kind.CHANGED,
-                key + " was changed both here and in the database; give it the same content in both first");
+                key + " was changed both here and in the database; make the two copies identical first");
     }
 
     private static void append(Connection owner, Revision revision) throws SQLException {

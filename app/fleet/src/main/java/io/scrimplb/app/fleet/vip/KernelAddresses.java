@@ -68,8 +68,8 @@ final class KernelAddresses {
             Matcher lifetime = LIFETIME.matcher(shown);
             if (lifetime.find() && (lifetime.group(1) == null || Long.parseLong(lifetime.group(1)) > MAX_OWN_SECONDS)) {
                 throw new IOException("this host already has " + ip(address)
-                        + ", and would lose it; choose a free address, or remove it from the host's network"
-                        + " configuration");
+                        + ", and would lose that address when the virtual IP moves; choose a free address,"
+                        + " or remove this address from the host's network configuration");
             }
             if (isIpv6(address)) {
                 enableAdvertisements();

@@ -16,7 +16,7 @@ class DnsSchemaTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        dns: {address: "0.0.0.0:53"}                                        | dns.zone: is required with address
+        dns: {address: "0.0.0.0:53"}                                        | dns.zone: is required with 'address'
         dns: {zone: a.test}                                                 | dns.zone: has no effect
         dns: {zone: a.test, address: "ns.test:53"}                          | must be an IPv4 or IPv6 address
         dns: {zone: a.test, address: "[::]:53", names: [ba.test]}           | ba.test is not in the zone
@@ -26,14 +26,14 @@ class DnsSchemaTest {
         dns: {zone: a.test, update: {provider: hetzner, token: "hush now"}} | without spaces
         dns: {zone: a.test, update: {provider: hetzner, token: t, zone: b.test}} | does not contain the name a.test
         dns: {zone: a.test, update: {provider: rfc2136, server: "b:53", key-name: k, key-secret: hush!}} | must be Base64
-        dns: {zone: a.test, names: [b.a.test], update: {provider: hetzner, token: t}} | has no effect unless address is set
+        dns: {zone: a.test, names: [b.a.test], update: {provider: hetzner, token: t}} | has no effect unless 'address' is set
         dns: {zone: a.test, address: "[::]:53", records: [{name: www, type: TXT, value: x}]} | a fully qualified name in the zone
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: cname, value: b.test}]} | alongside a CNAME
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: mx, value: b.test}]} | the form 10 mail
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: mx, value: 70000 b.test}]} | 65535
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: caa, value: b.test}]} | the form 0 issue
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: txt}]} | value
-        virtual-ip: {address: 192.0.2.1/24}                                 | interface: is required without a hook
+        virtual-ip: {address: 192.0.2.1/24}                                 | interface: is required unless 'hook' is set
         virtual-ip: {address: 192.0.2.1/33, interface: eth0}                | 32
         virtual-ip: {address: 192.0.2.1, interface: "eth0 label x"}         | name of a network interface
         virtual-ip: {address: [], interface: eth0}                          | is empty

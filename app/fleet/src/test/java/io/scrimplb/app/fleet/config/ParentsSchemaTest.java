@@ -65,7 +65,7 @@ class ParentsSchemaTest {
                         "\"provider\": \"dummy\"",
                         "finds no parents",
                         "\"provider\": \"manual\", \"provider-config\": {}",
-                        "requires either ip or addresses",
+                        "requires either 'ip' or 'addresses'",
                         "\"provider\": \"file\", \"provider-config\": {}",
                         "parents.provider-config.path",
                         MANUAL + ", \"cluster-secret\": \"short\"",

@@ -115,7 +115,7 @@ class BadInputTest {
                         "1:43 provider-config.ip: unknown key; this object has no keys"),
                 arguments(
                         "{\"provider\": \"manual\", \"provider-config\": {\"port\": 1}}",
-                        "1:43 provider-config: the manual provider requires either ip or addresses"),
+                        "1:43 provider-config: the manual provider requires either 'ip' or 'addresses'"),
                 arguments(
                         "{\"provider\": \"manual\", \"provider-config\": {\"ip\": \"a:b:c\"}}",
                         "1:50 provider-config.ip: must be host:port such as 10.0.0.7:8080 or [fd00::7]:8080, not"
@@ -125,7 +125,7 @@ class BadInputTest {
                         "1:49 provider-config.url: must be a URL such as https://host/path, not \"ftp://x\""),
                 arguments(
                         "{\"provider-config\": {\"ip\": \"::1\"}}",
-                        "1:21 provider-config: is set, but provider is not; set provider too"),
+                        "1:21 provider-config: is set, but 'provider' is not; set 'provider' too"),
                 arguments(
                         "{\"resolver\": \"ipv5\"}",
                         "1:14 resolver: unknown resolver \"ipv5\" (did you mean \"ipv4\"?)"),
@@ -178,8 +178,9 @@ class BadInputTest {
                                 + " allow any host"),
                 arguments(
                         "{\"load-balancer-config\": {\"trusted-proxies\": [\"10.0.0.0/33\"]}}",
-                        "1:47 load-balancer-config.trusted-proxies[0]: must be a network such as 10.0.0.0/8 or"
-                                + " fd00::/8, or the preset cloudflare or private, not \"10.0.0.0/33\""),
+                        "1:47 load-balancer-config.trusted-proxies[0]: must be a network such as"
+                                + " 10.0.0.0/8 or fd00::/8, or the preset 'cloudflare' or 'private', not"
+                                + " \"10.0.0.0/33\""),
                 arguments(
                         "{\"load-balancer-config\": {\"tls-chain-location\": \"/c.pem\"}}",
                         "1:49 load-balancer-config.tls-chain-location: is set without tls-key-location; a certificate"
@@ -339,9 +340,8 @@ class BadInputTest {
                         .with("SCRIMP_CLUSTER_SECRET", ClusterSecret.generate().reveal())
                         .as(Role.BACKEND)
                         .problems())
-                .containsExactly(
-                        "provider: is required for a backend to find its load balancer: use --join HOST[:PORT], or"
-                                + " set provider to one of manual, file, s3, http, dns");
+                .containsExactly("provider: is required for a backend to find its load balancer: use --join"
+                        + " HOST[:PORT], or set 'provider' to one of: manual, file, s3, http, dns");
     }
 
     @Test

@@ -174,9 +174,9 @@ class SecretsTest {
         assertThat(LOADING.nothing()
                         .with("SCRIMP_PREVIOUS_CLUSTER_SECRET", PREVIOUS.reveal())
                         .problems())
-                .containsExactly(
-                        "environment SCRIMP_PREVIOUS_CLUSTER_SECRET previous-cluster-secret: is set without"
-                                + " cluster-secret; it is needed only while the secret changes, so rename it to cluster-secret");
+                .containsExactly("environment SCRIMP_PREVIOUS_CLUSTER_SECRET previous-cluster-secret: is set"
+                        + " without cluster-secret; rename it to cluster-secret, because a previous secret"
+                        + " is needed only while you change secrets");
     }
 
     @Test

@@ -358,7 +358,7 @@ final class ConsoleLoginTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             operators: {emails: a@a.test}               | login: is required
-            login: other, operators: {emails: a@a.test} | is not defined in logins
+            login: other, operators: {emails: a@a.test} | is not defined in 'logins'
             login: sso                                  | does not admit any user
             login: far, operators: {groups: admins}     | covered by the login's domains
             login: path, operators: {groups: admins}    | a full URL on another domain

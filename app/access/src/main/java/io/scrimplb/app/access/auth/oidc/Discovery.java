@@ -45,7 +45,7 @@ public record Discovery(
         String issuer = document.path("issuer").asText();
         if (!withoutSlash(issuer).equals(withoutSlash(configured.toString()))) {
             throw new IOException(
-                    "it reports its issuer as \"" + MessageExcerpt.ofText(issuer) + "\"; set issuer to that value");
+                    "it reports its issuer as \"" + MessageExcerpt.ofText(issuer) + "\"; set 'issuer' to that value");
         }
         List<String> methods = texts(document.path("token_endpoint_auth_methods_supported"));
         return new Discovery(

@@ -89,8 +89,8 @@ final class IdTokenValidator {
             throw new IOException(
                     invalid.hasExpired() || invalid.hasErrorCode(ErrorCodes.NOT_YET_VALID)
                             ? "its ID token has expired or is not valid yet; check the clocks of both machines"
-                            : "its ID token has the wrong issuer or audience, or lacks a claim; check issuer"
-                                    + " and client-id");
+                            : "its ID token has the wrong issuer or audience, or lacks a claim; check"
+                                    + " 'issuer' and 'client-id'");
         }
         if ((claims.has("azp") || claims.path("aud").size() > 1)
                 && !claims.path("azp").asText().equals(clientId)) {

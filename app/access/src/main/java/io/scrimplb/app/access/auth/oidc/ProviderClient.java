@@ -144,7 +144,7 @@ final class ProviderClient {
     private JsonNode object(HttpRequest request, BoundedHttpClient.Reply reply) throws IOException {
         if (reply.status() != 200) {
             throw new IOException(request.uri() + " returned " + reply.status()
-                    + "; check the issuer setting, and that the provider is running");
+                    + "; check that the provider is running and that the issuer setting is correct");
         }
         try {
             JsonNode document = json.readTree(reply.body());

@@ -183,7 +183,7 @@ public final class HandoverServer implements AutoCloseable {
     private boolean greet(HandoverConnection connection, JsonNode hello) throws HandoverException {
         Optional<String> obstacle = hello.path("protocol").asInt() == HandoverConnection.PROTOCOL
                 ? process.obstacle()
-                : Optional.of("version " + version + " cannot be replaced by this one without a restart");
+                : Optional.of("version " + version + " cannot be replaced by the new version without a restart");
         if (obstacle.isPresent()) {
             connection.abort(obstacle.get());
             return false;

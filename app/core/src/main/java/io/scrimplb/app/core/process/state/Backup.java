@@ -136,7 +136,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                             part.toString(),
                             null,
                             "is a symbolic link owned by " + maker.getName()
-                                    + " that points to another user's files; remove it, or recreate it as root");
+                                    + " that points to another user's files; remove the link, or recreate"
+                                    + " it as root");
                 }
             }
         }

@@ -54,7 +54,7 @@ public final class AccessControl implements Feature, ApiTokens {
     static final Duration FETCH_TIME = Duration.ofMinutes(10);
 
     private static final String REVOKED =
-            "this load balancer was revoked; stop it, or run 'scrimp invite --role lb' on another one";
+            "this load balancer was revoked; stop it, or run 'scrimp invite --role lb' on another load balancer";
     private static final int FORGET_SECONDS = 60;
     private static final Logger log = LoggerFactory.getLogger(AccessControl.class);
 

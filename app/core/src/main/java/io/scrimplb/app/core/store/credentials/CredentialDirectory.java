@@ -228,7 +228,8 @@ public final class CredentialDirectory {
                 .orElseThrow(() -> new RefusedException("no machine, invitation or token is named "
                         + QuotedText.quote(name) + "; 'scrimp members' and 'scrimp token list' show the active ones"));
         if (found.size() > 1) {
-            throw new RefusedException(found.size() + " are named " + name + "; revoke one by its id: "
+            throw new RefusedException(found.size() + " machines, invitations or tokens are named " + name
+                    + "; revoke one by its id: "
                     + found.entrySet().stream()
                             .map(one -> one.getKey().substring(0, SHORT_ID) + " (" + one.getValue() + ")")
                             .collect(Collectors.joining(", ")));

@@ -182,7 +182,7 @@ final class EnrollmentService {
         if (shown.isExpired(store.now())) {
             throw new RefusedException(noun(shown) + " expired at "
                     + time(shown.expires().orElseThrow()) + ", and the clock of the load balancer shows "
-                    + time(store.now()) + "; correct that clock if it is wrong, otherwise " + invite(shown.role()));
+                    + time(store.now()) + "; correct that clock if it is wrong. Otherwise, " + invite(shown.role()));
         }
         return shown;
     }
@@ -197,7 +197,8 @@ final class EnrollmentService {
                                 >= MAX_TOKEN_MACHINES)) {
             throw new RefusedException(
                     "too many machines have recently joined with tokens, so this machine can restart only"
-                            + " while its token is valid; a new token has room for " + MAX_MACHINES_OF_TOKEN);
+                            + " while its token is valid; create a new token. The limit of machines per token is "
+                            + MAX_MACHINES_OF_TOKEN);
         }
     }
 

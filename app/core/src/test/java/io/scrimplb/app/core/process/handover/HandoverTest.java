@@ -300,7 +300,7 @@ class HandoverTest {
             connection.send(connection.message("hello").put("protocol", 2).put("a field", "of the future"));
 
             assertThatThrownBy(() -> connection.receive("welcome", PATIENCE))
-                    .hasMessage("version 1 cannot be replaced by this one without a restart");
+                    .hasMessage("version 1 cannot be replaced by the new version without a restart");
         }
         assertThat(calls).isEmpty();
     }

@@ -28,7 +28,7 @@ public record OrchestratorFigures(
             "Scaling decisions made by this orchestrator while it was the master.");
     private static final Descriptor MACHINES_WANTED = new Descriptor(
             "scrimp_orchestrator_machines_wanted",
-            "Machines that a group should have after its next step, within min and max. Only on the master.");
+            "Machines that a group should have after its next step, within 'min' and 'max'. Only on the master.");
     private static final Descriptor MACHINES_PRESENT = new Descriptor(
             "scrimp_orchestrator_machines_present",
             "Machines of a group that are in the cluster and not being removed. Only on the master.");
