@@ -179,7 +179,17 @@ class AlertsTest {
     }
 
     private void recover() {
-        endpoints = List.of(new EndpointStatus("web-1", "10.0.0.7:8081", 100, null, false));
+        endpoints = List.of(new EndpointStatus(
+                "web-1",
+                "10.0.0.7:8081",
+                100,
+                null,
+                false,
+                0,
+                Map.of(),
+                "",
+                EndpointStatus.Origin.NONE,
+                new InetSocketAddress("10.0.0.7", 8081)));
     }
 
     private Request next() {
