@@ -85,8 +85,8 @@ final class UpstreamCompiler {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,
                     name,
-                    "is not served, because its filters work only with HTTP; remove all filters except"
-                            + " allow and deny"));
+                    "is not served, because its filters work only with HTTP; remove all filters except 'allow'"
+                            + " and 'deny'"));
             specs = List.of();
         }
         Optional<HealthCheckSpec> common =
@@ -234,7 +234,7 @@ final class UpstreamCompiler {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,
                     wanted.name(),
-                    "https to its endpoints cannot be set up: " + e.getMessage()));
+                    "cannot set up HTTPS to its endpoints: " + e.getMessage()));
             return null;
         }
     }

@@ -354,7 +354,7 @@ final class CompiledSpecTest {
                 .extracting(problem -> problem.object() + ": " + problem.message())
                 .containsExactly(
                         "route a.testbad at web to one: the path does not start with a slash",
-                        "route a.test/api/ at web to two: the same host and path already has a route",
+                        "route a.test/api/ at web to two: a route for this host and path already exists",
                         "route a.test (2 paths) at web to three: there is no upstream with that name",
                         "route a.test (0 paths) at web to one: it has no path");
         assertThat(seen(compiled)).containsEntry("routes", 3);

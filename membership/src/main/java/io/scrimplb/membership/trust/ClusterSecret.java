@@ -93,7 +93,7 @@ public final class ClusterSecret {
             throw refused("it is a join token; set it as join-token instead");
         }
         if (Invitation.isMeant(lower)) {
-            throw refused("it is an invitation; pass it to --join, or set it as invitation");
+            throw refused("it is an invitation; pass it to --join, or use the 'invitation' setting");
         }
         if (lower.startsWith(API_TOKEN_PREFIX)) {
             throw refused("it is a token for the admin API" + CURE);

@@ -146,7 +146,7 @@ public final class JoinToken {
             throw refused("it is a token for the admin API; 'scrimp token create --role backend' prints a join token");
         }
         if (Invitation.isMeant(dense)) {
-            throw refused("it is an invitation; pass it to --join, or set it as invitation");
+            throw refused("it is an invitation; pass it to --join, or use the 'invitation' setting");
         }
         if (!dense.startsWith(PREFIX)) {
             throw refused("it does not begin with " + PREFIX + "; copy the exact output of 'scrimp token create'");

@@ -158,7 +158,7 @@ record AnnouncementJson(
         }
 
         private WireMessage toMessage(Announcement announcement) {
-            WireLimits.require(MEMBER_ID.matcher(member).matches(), "member is not the id of a member");
+            WireLimits.require(MEMBER_ID.matcher(member).matches(), "the field 'member' is not a valid member id");
             Optional<InetAddress> seenAt = address == null ? Optional.empty() : IpLiteral.parse(address);
             WireLimits.require(address == null || seenAt.isPresent(), "address is not an IP address");
             Optional<CredentialRef> shown =

@@ -112,7 +112,7 @@ public final class ApplicationRules {
         ApplicationOptions.BackendTls tls = options.backendTls();
         if (tls != null) {
             if (tls.insecure() && tls.ca() != null) {
-                return Optional.of("insecure must not be combined with ca, which would be ignored");
+                return Optional.of("'insecure' cannot be combined with 'ca', because the CA would be ignored");
             }
             if (tls.serverName() != null && (tls.serverName().startsWith("*") || !isDomain(tls.serverName()))) {
                 return Optional.of("server-name is not a lower-case host name");
@@ -139,7 +139,7 @@ public final class ApplicationRules {
                 && (mismatch(NAME, content.id())
                         || content.substitutes().size() > ApplicationOptions.Content.MAX_SUBSTITUTES
                         || content.substitutes().stream().anyMatch(file -> file.length() > WireLimits.PATH_CHARS))) {
-            return Optional.of("index and fallback must have at most " + ApplicationOptions.Content.MAX_SUBSTITUTES
+            return Optional.of("'index' and 'fallback' must have at most " + ApplicationOptions.Content.MAX_SUBSTITUTES
                     + " names of at most " + WireLimits.PATH_CHARS + " characters");
         }
         ApplicationOptions.Rewrites rewrites = content == null ? null : content.rewrites();

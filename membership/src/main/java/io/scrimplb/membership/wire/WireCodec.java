@@ -217,7 +217,7 @@ public final class WireCodec {
         checkIdentities("needed", progress.needed());
         checkIdentities("in-flight", progress.inFlight().keySet());
         for (int count : progress.inFlight().values()) {
-            WireLimits.require(count > 0, "in-flight has a count that is not positive");
+            WireLimits.require(count > 0, "the counts in 'in-flight' must be positive");
         }
         checkNames("usage", progress.usage().keySet());
         return DecodedMessage.of(message);
@@ -262,7 +262,7 @@ public final class WireCodec {
             WireLimits.require(WireLimits.TOPIC.matcher(topic).matches(), "topic is malformed");
             WireLimits.require(
                     whole.length() <= WireLimits.MESSAGE_CHARS,
-                    "content must be a string of at most " + WireLimits.MESSAGE_CHARS + " characters");
+                    "'content' must be a string of at most " + WireLimits.MESSAGE_CHARS + " characters");
             return new WireMessage.PeerMessage(topic, whole);
         }
     }

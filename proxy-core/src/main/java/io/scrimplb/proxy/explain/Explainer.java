@@ -84,7 +84,7 @@ public final class Explainer {
         if (!upstream.admits(request.client(), host)) {
             steps.end(
                     Fate.Kind.NO_CONNECTION,
-                    "the allow or deny filter of " + upstream.name()
+                    "the 'allow' or 'deny' filter of " + upstream.name()
                             + (request.isUdp() ? " drops the datagrams" : " closes the connections")
                             + " of this client");
             return;

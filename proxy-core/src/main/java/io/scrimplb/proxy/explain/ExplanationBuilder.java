@@ -59,7 +59,7 @@ final class ExplanationBuilder {
         certificate = Optional.of(step);
         if (!matches) {
             advice.add("Clients refuse the connection, because no certificate is valid for " + request.host()
-                    + ". Add one for this name.");
+                    + ". Add a certificate for this name.");
         } else if (!step.isValid()) {
             advice.add("Clients refuse the connection, because the certificate expired on " + expires + ". Renew it.");
         }

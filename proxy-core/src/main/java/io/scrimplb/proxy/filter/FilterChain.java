@@ -180,8 +180,8 @@ public final class FilterChain {
         if (!knowsAllRewrites && ordered.stream().anyMatch(FilterChain::protectsPaths)) {
             throw new IllegalArgumentException(
                     "a child load balancer has not reported all of its rewrites, so individual paths"
-                            + " cannot be protected here. If it runs an older version, upgrade it. Otherwise it"
-                            + " rewrites more than " + ChildRewrites.MAX_PREFIXES
+                            + " cannot be protected here. If the child runs an older version, upgrade it."
+                            + " Otherwise, the child rewrites more than " + ChildRewrites.MAX_PREFIXES
                             + " prefixes, or very long ones: protect the paths on the child, or split the application");
         }
         checkSize(ordered, rewrites.size());

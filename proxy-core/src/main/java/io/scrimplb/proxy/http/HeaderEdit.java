@@ -54,7 +54,7 @@ public final class HeaderEdit {
         }
         if (name.indexOf('*') >= 0 || "-+^~$%".indexOf(name.charAt(0)) >= 0 || name.indexOf('|') >= 0) {
             throw new IllegalArgumentException(
-                    name + " would be taken literally; write the full name of each header in set, add or remove");
+                    name + " would be taken literally; write the full name of each header in 'set', 'add' or 'remove'");
         }
         if (!HeaderField.isEditable(kind(name))) {
             throw new IllegalArgumentException(

@@ -39,7 +39,7 @@ public record CookieSpec(
         if (!Stream.of(name, Optional.of(path), domain)
                 .flatMap(Optional::stream)
                 .allMatch(TEXT.asMatchPredicate())) {
-            throw new IllegalArgumentException("name, path and domain of a cookie must match " + TEXT);
+            throw new IllegalArgumentException("a cookie's name, path and domain must match " + TEXT);
         }
     }
 

@@ -174,7 +174,7 @@ public final class SpecValidator {
                 if (pathFault == null
                         && !seen.computeIfAbsent(route.listener(), listener -> new HashSet<>())
                                 .add(bare(path))) {
-                    pathFault = "the same host and path already has a route";
+                    pathFault = "a route for this host and path already exists";
                 }
                 if (pathFault == null) {
                     paths.add(path);

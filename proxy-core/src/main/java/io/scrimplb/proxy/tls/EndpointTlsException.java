@@ -22,7 +22,7 @@ public final class EndpointTlsException extends IOException {
 
     /** Returns the exception for an upstream whose TLS settings could not be applied. The status shows the details. */
     public static EndpointTlsException notConfigured() {
-        return new EndpointTlsException("its TLS settings do not work; see the status", null);
+        return new EndpointTlsException("its TLS settings do not work; run 'scrimp status' for details", null);
     }
 
     /**

@@ -67,10 +67,10 @@ final class EndpointTrust extends X509ExtendedTrustManager {
                 innermost = innermost.getCause();
             }
             return "its certificate is not trusted: " + innermost.getMessage()
-                    + "; set backend-tls.ca of the application to the CA that signed it";
+                    + "; set the application's backend-tls.ca to the CA that signed the certificate";
         }
         return "its certificate is for " + String.join(", ", CertificateValidator.names(chain[0])) + ", not for "
-                + engine.getPeerHost() + "; set backend-tls.server-name of the application";
+                + engine.getPeerHost() + "; set the application's backend-tls.server-name";
     }
 
     @Override

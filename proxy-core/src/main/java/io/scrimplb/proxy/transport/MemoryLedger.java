@@ -333,8 +333,8 @@ public final class MemoryLedger {
         }
         if (channel != null && mayLog(nowNanos)) {
             log.warn(
-                    "the memory for connections is exhausted: closing connections of the clients that use"
-                            + " the most, such as {}. If this traffic is normal, raise limits.memory",
+                    "the memory for connections is exhausted: closing connections of the clients that use the"
+                            + " most memory, such as {}. If this traffic is normal, raise limits.memory",
                     ClientAddresses.of(channel).clientText());
         }
         close(holder);

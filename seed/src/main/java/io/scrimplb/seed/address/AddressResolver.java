@@ -71,10 +71,11 @@ public interface AddressResolver {
             }
         } catch (IOException e) {
             throw new AddressException(
-                    "resolver ec2: " + e.getMessage() + "; outside EC2 use resolver auto or static:ADDR", e);
+                    "resolver ec2: " + e.getMessage() + "; outside EC2, set the resolver to 'auto' or 'static:ADDR'",
+                    e);
         }
         throw new AddressException(
-                "resolver ec2: the instance metadata has no address; use resolver auto or static:ADDR");
+                "resolver ec2: the instance metadata has no address; set the resolver to 'auto' or 'static:ADDR'");
     }
 
     private static AddressException unknown(String text) {

@@ -96,16 +96,17 @@ public final class HostAddresses {
         return defaultRoute(StandardProtocolFamily.INET)
                 .or(() -> first(all(), address -> address instanceof Inet4Address && publishable(address)))
                 .orElseThrow(() -> new AddressException(
-                        "resolver ipv4: this machine has no IPv4 address except loopback; use ipv6 or static:ADDR"));
+                        "resolver ipv4: this machine has no IPv4 address except loopback; set the resolver to"
+                                + " 'ipv6' or 'static:ADDR'"));
     }
 
     static InetAddress ipv6() throws AddressException {
         Optional<InetAddress> routed =
                 defaultRoute(StandardProtocolFamily.INET6).filter(HostAddresses::globalIpv6);
         return routed.or(() -> bestIpv6(all()))
-                .orElseThrow(
-                        () -> new AddressException(
-                                "resolver ipv6: this machine has no global or unique local IPv6 address; use ipv4 or static:ADDR"));
+                .orElseThrow(() -> new AddressException(
+                        "resolver ipv6: this machine has no global or unique local IPv6 address; set"
+                                + " the resolver to 'ipv4' or 'static:ADDR'"));
     }
 
     static InetAddress ofInterface(String name) throws AddressException {

@@ -47,7 +47,7 @@ final class ContainerCredentials implements CredentialsChain.Source {
             URI url = URI.create(address.get());
             if (!trusted(url)) {
                 throw new SeedException(
-                        "AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, or http to this host, but is " + url);
+                        "AWS_CONTAINER_CREDENTIALS_FULL_URI must be an https URL or a local http URL, but is " + url);
             }
             HttpRequest.Builder request = HttpRequest.newBuilder(url);
             token().ifPresent(token -> request.header("Authorization", token));

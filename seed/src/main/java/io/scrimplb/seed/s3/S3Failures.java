@@ -32,7 +32,7 @@ final class S3Failures {
     private static String advice(String code, S3Location where, String credentialsFrom, BoundedHttpClient.Reply reply) {
         String region = reply.header("x-amz-bucket-region").orElse("").replaceAll("[^a-z0-9-]", "");
         if (!region.isEmpty() && !region.equals(where.region()) && reply.status() != 404) {
-            return "the bucket is in region " + region + "; set provider-config.region to that";
+            return "the bucket is in region " + region + "; set provider-config.region to that region";
         }
         return switch (code) {
             case "SignatureDoesNotMatch" -> "the secret key from " + credentialsFrom + " is wrong";
@@ -41,13 +41,13 @@ final class S3Failures {
                 "the session token from " + credentialsFrom + " is invalid or has expired";
             case "RequestTimeTooSkewed" -> "the clock of this machine is wrong; synchronise it";
             case "AuthorizationHeaderMalformed" -> "check provider-config.region";
-            case "NoSuchBucket" -> "create the bucket, or check provider-config.bucket and region";
+            case "NoSuchBucket" -> "create the bucket, or check 'bucket' and 'region' in provider-config";
             case "AccessDenied" ->
                 "the credentials from " + credentialsFrom + " need s3:GetObject, s3:PutObject and s3:ListBucket";
             case "SlowDown", "ServiceUnavailable", "InternalError" -> "the store is busy; the request will be retried";
             default ->
                 switch (reply.status() / 100) {
-                    case 3 -> "check provider-config.region and endpoint";
+                    case 3 -> "check 'region' and 'endpoint' in provider-config";
                     case 5 -> "the store has a problem; the request will be retried";
                     default ->
                         reply.status() == 403

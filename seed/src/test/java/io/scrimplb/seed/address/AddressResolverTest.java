@@ -149,7 +149,8 @@ final class AddressResolverTest {
                         () -> AddressResolver.parse("ec2", gone.environment()).resolve())
                 .isInstanceOf(AddressException.class)
                 .hasMessage("resolver ec2: instance metadata at " + gone.http.url()
-                        + ": connection refused or unreachable; outside EC2 use resolver auto or static:ADDR");
+                        + ": connection refused or unreachable; outside EC2, set the resolver to 'auto' or"
+                        + " 'static:ADDR'");
         assertThatThrownBy(() -> AddressResolver.parse("ec2", Map.of("AWS_EC2_METADATA_DISABLED", "true")::get)
                         .resolve())
                 .hasMessageContaining("AWS_EC2_METADATA_DISABLED");

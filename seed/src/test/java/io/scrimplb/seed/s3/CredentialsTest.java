@@ -98,7 +98,7 @@ final class CredentialsTest {
     @Test
     void readsNoContainerRoleWithoutTlsOverTheNetwork() {
         variables.put("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://evil.example.com/");
-        assertThatThrownBy(this::find).hasMessageContaining("must use https, or http to this host");
+        assertThatThrownBy(this::find).hasMessageContaining("must be an https URL or a local http URL");
     }
 
     @Test

@@ -209,7 +209,8 @@ final class S3SeedProviderTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "301|PermanentRedirect|eu-central-1|the bucket is in region eu-central-1; set provider-config.region to that",
+                "301|PermanentRedirect|eu-central-1|the bucket is in region eu-central-1; set"
+                        + " provider-config.region to that region",
                 "400|AuthorizationHeaderMalformed|eu-central-1|the bucket is in region eu-central-1",
                 "403|AccessDenied||need s3:GetObject, s3:PutObject and s3:ListBucket",
                 "403|RequestTimeTooSkewed||clock",

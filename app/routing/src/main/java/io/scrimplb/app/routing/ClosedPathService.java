@@ -129,7 +129,7 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
         this.worker = worker;
         this.file = files.file(
                 "closed-paths.jsonl",
-                "after a restart, protected paths whose application has disappeared may become accessible");
+                "after a restart, protected paths may become accessible if their application is gone");
         this.table = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
     }
 

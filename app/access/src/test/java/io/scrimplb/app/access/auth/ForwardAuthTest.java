@@ -309,7 +309,7 @@ final class ForwardAuthTest {
         site.operator("app", APP + "/", "'filters': [{'auth': {'login': 'sso', 'groups': 'admins'}}]");
 
         assertUnavailable(site.get(APP + "/", SESSION));
-        assertThat(site.problems()).singleElement().asString().contains("need a login with oidc");
+        assertThat(site.problems()).singleElement().asString().contains("work only with an 'oidc' login");
     }
 
     /** Traefik read such an answer into memory without a limit. */

@@ -42,7 +42,7 @@ final class LoginMistakesTest {
                 .asString()
                 .contains("static-backends[0].filters[0]", "refers to the login gat,", "503");
         assertThat(notes("a.test", "login: gate").toString()).contains("outside its domains", "clients of a.test");
-        assertThat(notes("x.a.test", "login: gate, groups: g").toString()).contains("need a login with oidc");
+        assertThat(notes("x.a.test", "login: gate, groups: g").toString()).contains("work only with an 'oidc' login");
         assertThat(notes("x.a.test", "login: world").toString()).contains("would admit everyone");
         assertThat(file("filters: [{auth: {login: gate}}]").load().warnings().toString())
                 .contains("refers to the login gate");

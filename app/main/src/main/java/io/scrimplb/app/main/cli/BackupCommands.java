@@ -73,8 +73,8 @@ record BackupCommands(CommandContext context) {
                 context.out().println("Saved in " + archive + ":");
                 backup.places().forEach(place -> print(place.path(), place));
                 context.out()
-                        .println("Not saved: the directories and data of your applications, and other files"
-                                + " that the configuration refers to.");
+                        .println(
+                                "Not saved: your applications' directories and data, and any other files named in the configuration.");
                 certificates
                         .getOrDefault(false, List.of())
                         .forEach(path -> context.out().println("  " + QuotedText.printable(path.toString())));
@@ -94,7 +94,8 @@ record BackupCommands(CommandContext context) {
         if (paths.isEmpty()) {
             throw new CommandFailure("there is no state in "
                     + ProcessSearch.directories(loaded, Role.LOAD_BALANCER).get(0)
-                    + "; run this as the user that runs the process or with sudo, and with the same -c FILE");
+                    + "; run this command with sudo or as the user that runs Scrimp, and pass the same -c FILE"
+                    + " that Scrimp uses");
         }
         loaded.file().ifPresent(paths::add);
         loaded.config().backend().applicationConfigDir().filter(Files::exists).ifPresent(paths::add);
@@ -140,8 +141,8 @@ record BackupCommands(CommandContext context) {
                 kept.forEach(path -> context.out().println("The previous files are in " + path));
                 if (!dryRun.getAsBoolean()) {
                     context.out()
-                            .println("Start the load balancer or backend now. Repeat any revocations that"
-                                    + " you made after the backup.");
+                            .println(
+                                    "Start the load balancer or backend now. If you ran 'scrimp revoke' after the backup was made, run it again.");
                 }
                 return ExitCode.OK;
             } catch (IOException e) {

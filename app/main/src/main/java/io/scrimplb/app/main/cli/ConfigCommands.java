@@ -31,7 +31,7 @@ record ConfigCommands(CommandContext context) {
                 "Checks a configuration file and the files that it refers to.\nDoes not start any process.",
                 "",
                 "Example:  scrimp validate -c scrimp.json",
-                "Exit code 0 means that the configuration is valid, and 3 that it is not.");
+                "Exits with 0 if the configuration is valid, and with 3 otherwise.");
         ConfigFlags flags = new ConfigFlags(spec);
         return CommandSpecs.runs(spec, () -> {
             Optional<Path> found = context.loader().find(flags.file());
@@ -107,7 +107,7 @@ record ConfigCommands(CommandContext context) {
                 "",
                 "Example:  scrimp config schema --applications > application.schema.json",
                 "",
-                "Refer to it in the first line of a YAML file:",
+                "Refer to the schema in the first line of a YAML file:",
                 "  # yaml-language-server: $schema=application.schema.json",
                 "or with the key \"$schema\" of a JSON file.");
         BooleanSupplier applications = CommandSpecs.flag(

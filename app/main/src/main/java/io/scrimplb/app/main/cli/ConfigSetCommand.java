@@ -47,7 +47,7 @@ record ConfigSetCommand(CommandContext context) {
                 "Example:  scrimp config set lb --acme me@example.com --docker",
                 "",
                 "The settings apply from the next start. With the package, 'sudo scrimp lb FLAGS'",
-                "saves them and applies them at once.");
+                "saves the flags and applies them immediately.");
         Supplier<Optional<String>> role = CommandSpecs.argument(spec, "ROLE", true, "lb or backend");
         ConfigFlags flags = new ConfigFlags(spec)
                 .withJoin("Adds the address of a load balancer to join. An invitation cannot be saved. Repeatable")

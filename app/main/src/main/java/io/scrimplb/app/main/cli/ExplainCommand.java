@@ -29,7 +29,7 @@ record ExplainCommand(CommandContext context) {
                 "Example:  scrimp explain https://blog.example.com/posts",
                 "          scrimp explain blog.example.com -H 'Cookie: session=7'",
                 "",
-                "Exit code 0 means that an application gets the request, 1 that it does not.");
+                "Exits with 0 if the request would reach an application, and with 1 otherwise.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> url = CommandSpecs.argument(
                 spec,

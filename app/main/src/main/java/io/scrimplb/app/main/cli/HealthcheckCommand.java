@@ -18,7 +18,8 @@ record HealthcheckCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "healthcheck",
-                "Asks the process on this machine whether it is ready.\nExit code 0 means ready, 1 not ready.",
+                "Asks the process on this machine whether it is ready.\nExits with 0 if it is ready, and with 1"
+                        + " otherwise.",
                 "",
                 "Example:  HEALTHCHECK CMD java -jar scrimp-proxy.jar healthcheck");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();

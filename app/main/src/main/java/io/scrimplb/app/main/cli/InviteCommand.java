@@ -55,8 +55,8 @@ record InviteCommand(CommandContext context) {
                         spec,
                         "--host",
                         "HOST[:PORT][,...]",
-                        "Addresses at which the machine reaches the load balancers. Default: the addresses"
-                                + " that they advertise",
+                        "Addresses at which the machine reaches the load balancers. Default: the load"
+                                + " balancers' advertised addresses",
                         TokenFlags::hosts));
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.runs(spec, () -> {
@@ -86,6 +86,6 @@ record InviteCommand(CommandContext context) {
                 "\nRun this on the other machine within " + request.path("ttl").asText("1h")
                         + (role == Role.BACKEND ? ", and add its applications: --app blog=8081,blog.example.com" : "")
                         + "\nThat machine must be able to reach " + String.join(" or ", invited.hosts())
-                        + "; use --host for another address.");
+                        + "; if it cannot, specify another address with --host.");
     }
 }

@@ -106,8 +106,8 @@ record MemberCommands(CommandContext context) {
                 "",
                 "Example:  scrimp revoke web1",
                 "",
-                "All load balancers drop its connections, tunnels and routes. If it knows the",
-                "cluster secret, the other members get a new one.");
+                "A revoked machine loses its connections, tunnels and routes. If it knows the",
+                "cluster secret, the other members get a new secret.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> name = CommandSpecs.argument(
                 spec, "NAME", true, "A name or an id from 'scrimp members' or 'scrimp token list'");
@@ -127,7 +127,7 @@ record MemberCommands(CommandContext context) {
     CommandSpec rotate() {
         CommandSpec spec = CommandSpecs.create(
                 "rotate",
-                "Rotates the cluster secret, and lists the members that still lack it.",
+                "Rotates the cluster secret, and lists members without the new one.",
                 "",
                 "Example:  scrimp secret rotate",
                 "",
@@ -155,7 +155,8 @@ record MemberCommands(CommandContext context) {
         String late = names(machines, MachineEntry.OLD_SECRET);
         if (!late.isEmpty()) {
             out.println(
-                    "These members do not have it yet, and are disconnected until they do; check their logs: " + late);
+                    "These members do not have it yet, and stay disconnected until they receive it; check their logs: "
+                            + late);
         }
         String away = names(machines, MachineEntry.AWAY);
         if (!away.isEmpty()) {

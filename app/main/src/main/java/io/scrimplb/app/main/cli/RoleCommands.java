@@ -27,9 +27,9 @@ record RoleCommands(CommandContext context) {
                 "           scrimp lb --join INVITATION      (from 'scrimp invite --role lb')",
                 "           scrimp lb --replace");
         ConfigFlags flags = new ConfigFlags(spec)
-                .withJoin(
-                        "An invitation, or another load balancer of the same cluster. Both then serve the same applications. Default port:"
-                                + " 9999. Repeatable")
+                .withJoin("An invitation, or the address of another load balancer. All load balancers in a"
+                        + " cluster serve the same applications. Default port:"
+                        + " 9999. Repeatable")
                 .withApplications()
                 .withDocker()
                 .withNoDocker()
@@ -62,8 +62,9 @@ record RoleCommands(CommandContext context) {
                 "           scrimp backend --docker",
                 "           scrimp backend --app db=5432/tcp@8500",
                 "",
-                "'scrimp invite' on a load balancer prints an invitation. Without --join, it",
-                "joins the cluster of its last invitation, or the load balancer on this machine.");
+                "To get an invitation, run 'scrimp invite' on a load balancer. Without --join,",
+                "the backend rejoins the cluster that last invited it. If it was never invited,",
+                "it joins the load balancer on this machine.");
         ConfigFlags flags = new ConfigFlags(spec)
                 .withJoin("An invitation, or the address of a load balancer. Default port: 9999. Repeatable")
                 .withApplications()
@@ -86,8 +87,8 @@ record RoleCommands(CommandContext context) {
                 "Runs a load balancer and two small backends on this machine.",
                 "",
                 "Example:  scrimp demo",
-                "It prints a URL to try and a way to simulate a crash, and sends a few requests itself."
-                        + " Press Ctrl-C to stop it.");
+                "The demo prints a URL to try, explains how to simulate a crash, and sends a few requests."
+                        + " Press Ctrl-C to stop.");
         return CommandSpecs.runs(spec, () -> context.roles().runDemo());
     }
 

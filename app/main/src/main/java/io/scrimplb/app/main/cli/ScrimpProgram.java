@@ -119,7 +119,7 @@ final class ScrimpProgram {
                 "A load balancer that routes to applications as soon as they announce themselves.",
                 "a command is missing; begin with lb, backend, add, status or demo",
                 "One machine:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
-                "Another one:  scrimp invite      (prints the command to paste there)",
+                "Another one:  scrimp invite      (prints a command to run on that machine)",
                 "Exit codes:   0 success, 1 failure, 2 usage error, 3 invalid configuration, 4 a port"
                         + " cannot be used");
         top.versionProvider(() -> new String[] {"scrimp " + Version.current()});

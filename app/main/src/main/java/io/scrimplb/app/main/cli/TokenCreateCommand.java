@@ -113,7 +113,7 @@ final class TokenCreateCommand {
                         "--ports",
                         "PORT[,...]",
                         "Listen ports that the token may use, such as 443,8000-8999. Listing a port also"
-                                + " allows raw TCP and UDP on it. Default: all that the load balancer allows",
+                                + " allows raw TCP and UDP on it. Default: all ports that the load balancer allows",
                         TokenFlags::ports));
         limits.put(
                 "addresses",
@@ -121,8 +121,8 @@ final class TokenCreateCommand {
                         spec,
                         "--addresses",
                         "ADDRESS[/BITS][,...]",
-                        "Networks in which the applications may run, such as 10.0.0.0/24, in addition to"
-                                + " the address that the token's user connects from. Default: none",
+                        "Networks in which the applications may run, such as 10.0.0.0/24. The address that the"
+                                + " token's user connects from is always allowed. Default: none",
                         TokenFlags::addresses));
         return limits;
     }
@@ -242,7 +242,8 @@ final class TokenCreateCommand {
             context.err()
                     .println("Warning: without --domains, "
                             + (claims.isOperator()
-                                    ? "and without --ports, the holder counts as one of your own machines: it can serve any"
+                                    ? "and without --ports, a backend with this token counts as one of your own"
+                                            + " machines: it can serve any"
                                             + " application, and the settings stored for that application apply."
                                     : "the token can claim any domain on its ports that is not already taken.")
                             + " If the token is for someone else, use --domains.");

@@ -140,7 +140,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         try {
             Optional<RunningProcess> found = RunningProcess.find(state, SavedStates.DIRECTORY, Version.current());
             if (found.isEmpty()) {
-                log.info("no process uses {}, so there is none to replace", state.path());
+                log.info("no process uses {}, so there is no load balancer to replace", state.path());
             }
             return found;
         } catch (HandoverException e) {
@@ -244,8 +244,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             throw failure("the new process finds no other cluster member, while the running process has "
                     + before.otherMembers()
                     + "; if this version uses a different cluster protocol, upgrade and restart all load balancers"
-                    + " and backends together; otherwise check cluster-secret, cluster-name and the seeds, or if the"
-                    + " load balancer is meant to leave its cluster, restart it instead");
+                    + " and backends together. Otherwise, check cluster-secret, cluster-name and the seeds. If"
+                    + " the load balancer is meant to leave its cluster, restart it instead");
         }
         int applications = before.applications();
         int served = next.status().registry().served();

@@ -262,7 +262,8 @@ class BadInputTest {
                                 + " 1m30s or 1h, not \"soon\""),
                 arguments(
                         "cluster-name: *other\n",
-                        "1:15: YAML aliases (*name) are not supported; write the value, in quotes if it starts with *"),
+                        "1:15: YAML aliases (*name) are not supported; write out the value, and quote it if it"
+                                + " starts with *"),
                 arguments("port: [1\n", "2:1: not valid YAML: expected ',' or ']', but got the end of the file"),
                 arguments("port: \u0001\n", "1:1: not valid YAML: special characters are not allowed"),
                 arguments("port: 1\n---\nport: 2\n", "3:1: unexpected text after the end of the document; remove it"));

@@ -338,7 +338,7 @@ final class ConsoleLoginTest {
         assertThat(lb.plain(HOST, "GET /").status()).isEqualTo(404);
         assertThat(lb.plain(HOST, "GET /api/v1/session").status()).isEqualTo(404);
         assertThat(lb.admin("GET /api/v1/status", "").body())
-                .contains("because it needs HTTPS", "that is the domain of the console");
+                .contains("The console needs HTTPS", "that is the domain of the console");
         assertThat(lb.admin("POST /api/v1/tickets", "").json().path("url").asText())
                 .startsWith("http://127.0.0.1:");
 

@@ -23,19 +23,19 @@ public record LoginMisfit(String fault, String remedy) {
         if (named.isEmpty()) {
             return Optional.of(new LoginMisfit(
                     "refers to the login " + auth.login() + ", which is not defined on this load balancer",
-                    "add it to logins, or correct the name"));
+                    "define the login under 'logins', or correct the name"));
         }
         LoginConfig login = named.get();
         boolean hasRules = !auth.emails().isEmpty() || !auth.groups().isEmpty();
         if (hasRules && login.kind() instanceof LoginConfig.Forward) {
             return Optional.of(new LoginMisfit(
-                    "has emails or groups, which need a login with oidc",
+                    "sets 'emails' or 'groups', which work only with an 'oidc' login",
                     "set these rules in the service behind " + login.name()));
         }
         if (!hasRules && login.hasForeignProvider()) {
             return Optional.of(new LoginMisfit(
                     "would admit everyone who has an account at the provider of " + login.name(),
-                    "add emails or groups; \"emails\": \"*\" allows all of them"));
+                    "add 'emails' or 'groups', or set \"emails\": \"*\" to allow everyone"));
         }
         return Optional.empty();
     }

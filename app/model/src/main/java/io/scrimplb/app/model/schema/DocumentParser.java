@@ -40,7 +40,7 @@ public final class DocumentParser {
             "found character '\\t(TAB)'",
             "unexpected tab; indent with spaces",
             "found character",
-            "a value cannot start with this character; put it in quotes",
+            "a value cannot start with this character; put the value in quotes",
             "found unexpected end of stream",
             "a string has no closing quote",
             "could not find expected ':'",
@@ -124,7 +124,7 @@ public final class DocumentParser {
             problems.add(
                     origin,
                     "",
-                    "YAML aliases (*name) are not supported; write the value, in quotes if it starts with *");
+                    "YAML aliases (*name) are not supported; write out the value, and quote it if it starts with *");
             return new ConfigNode.Scalar(origin, ConfigNode.Kind.REPORTED, "");
         }
         return switch (parser.currentToken()) {

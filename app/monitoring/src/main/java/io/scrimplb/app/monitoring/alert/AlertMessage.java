@@ -48,7 +48,8 @@ record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> end
             case MAINTENANCE -> title() + " now. You will get another alert if the problem persists afterwards";
             case CHANGED -> title() + ". One cause is gone, but 'scrimp status' shows another";
             case UNKNOWN ->
-                title() + ". Only " + tracked.problem().reporter() + " can tell whether it is solved, and it is away";
+                title() + ". Only " + tracked.problem().reporter()
+                        + " can tell whether the problem is solved, but that machine is not connected";
         };
     }
 }

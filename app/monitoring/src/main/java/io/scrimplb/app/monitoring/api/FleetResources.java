@@ -140,7 +140,7 @@ public final class FleetResources {
             Instant asked = !since.isEmpty() ? Instant.parse(since) : stream ? Instant.now() : Instant.EPOCH;
             after = asked.isBefore(Instant.EPOCH) ? Instant.EPOCH : asked;
         } catch (DateTimeParseException e) {
-            return Reply.text(400, "since must be a time such as 2026-05-01T12:00:00Z");
+            return Reply.text(400, "'since' must be a time such as 2026-05-01T12:00:00Z");
         }
         return stream
                 ? Reply.events(client -> feed.subscribe(client::send, after))

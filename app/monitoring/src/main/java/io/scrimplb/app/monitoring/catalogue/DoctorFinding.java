@@ -37,18 +37,17 @@ public enum DoctorFinding implements ProblemCode {
     PORT_OCCUPIED(error(
             "ports",
             "Port {port} is not available",
-            "It is needed for {purpose}, but is in use by {program}.",
+            "The port is needed for {purpose}, but is in use by {program}.",
             "Stop that program, or choose another port.")),
     PORT_PRIVILEGED(error(
             "ports",
             "Port {port} is not available",
-            "It is needed for {purpose}, but this user is not allowed to bind it.",
+            "The port is needed for {purpose}, but this user is not allowed to bind it.",
             "Run Scrimp as root, or set 'sysctl net.ipv4.ip_unprivileged_port_start={number}'.")),
     PORTS_REACHABLE(passed("ports", "{peer} can reach {ports}.")),
     PORTS_NOT_VERIFIED(unknown(
             "ports",
-            "This machine listens on {ports}. A firewall in front of it can be detected only by another load"
-                    + " balancer.",
+            "This machine listens on {ports}. Testing whether a firewall blocks access requires a second load balancer.",
             "")),
     UDP_PORTS_NOT_VERIFIED(unknown(
             "ports",
@@ -103,12 +102,12 @@ public enum DoctorFinding implements ProblemCode {
             "seeds",
             "The address of this load balancer is not published",
             "It has not been written to {location}: {error}.",
-            "Check provider-config and the write access to the seed source.")),
+            "Check provider-config, and make sure that the seed source is writable.")),
     SEED_NOT_RENEWED(error(
             "seeds",
             "The published address of this load balancer is outdated",
             "It has not been renewed at {location} since {time}: {error}.",
-            "Check provider-config and the write access to the seed source.")),
+            "Check provider-config, and make sure that the seed source is writable.")),
     SEEDS_UNREADABLE(error(
             "seeds",
             "New members cannot find the load balancers",
@@ -137,7 +136,7 @@ public enum DoctorFinding implements ProblemCode {
                     "Define an application with --app NAME=PORT, under 'applications' in the configuration, or in a file in apps.d.")),
     APPLICATIONS_LISTENING(passed("applications", "{count} of {total} accept connections.")),
     APPLICATIONS_LISTENING_OR_ASLEEP(
-            passed("applications", "{count} of {total} accept connections, or will when they are needed.")),
+            passed("applications", "{count} of {total} accept connections or start on demand.")),
     OFFERED_APPLICATIONS_LISTENING(passed("applications", "Connections are accepted by {applications}.")),
     APPLICATION_ASLEEP(passed("applications", "{application} is stopped on purpose and was not checked.")),
     UDP_APPLICATIONS_NOT_VERIFIED(unknown(
@@ -160,23 +159,24 @@ public enum DoctorFinding implements ProblemCode {
             "auth",
             "This load balancer found no way to bypass authentication. Run 'scrimp doctor' on the backends to"
                     + " check their ports too.")),
-    AUTH_SHARED_ENDPOINT(
-            warning(
-                    "auth",
-                    "{application} can be reached without auth",
-                    "{other} has the same endpoint and does not require authentication.",
-                    "Give both the same 'auth' filter, or merge them into one application and exempt paths with an 'unless' condition.")),
+    AUTH_SHARED_ENDPOINT(warning(
+            "auth",
+            "{application} can be reached without auth",
+            "{other} has the same endpoint and does not require authentication.",
+            "Give both applications the same 'auth' filter, or merge them and exempt paths with an"
+                    + " 'unless' condition.")),
     AUTH_PUBLIC_ENDPOINT(warning(
             "auth",
             "{application} can be reached without auth",
             "It runs at the public address {address}, where clients can bypass the load balancer.",
-            "Allow only the load balancers through its firewall, or use a tunnel.")),
+            "Allow only the load balancers through the application's firewall, or use a tunnel.")),
     AUTH_OPEN_PORT(warning(
             "auth",
             "{application} can be reached without auth",
             "It listens at port {port} on all addresses of this machine, where clients can bypass the load"
                     + " balancer.",
-            "Make it listen only on the address that the load balancer uses, or close the port in the" + " firewall.")),
+            "Make the application listen only on the address that the load balancer uses, or close the port in the"
+                    + " firewall.")),
     AUTH_CLEAR_TEXT(warning(
             "auth",
             "Logins to {application} are not encrypted",

@@ -31,7 +31,7 @@ public enum MonitoringProblem implements ProblemCode {
     BALANCER_STATUS_MISSING(warning(
                     "load balancer",
                     "{name} does not answer",
-                    "Its own problems are missing from this list.",
+                    "Problems on that load balancer are missing from this list.",
                     "Check that the machine is running and not overloaded, and that its network works.")
             .withCondition(Problem.AWAY));
 

@@ -111,7 +111,8 @@ final class StatusSummary {
         }
         if (applications.isEmpty()) {
             return Optional.of(
-                    "There is no application yet. Add one: scrimp add NAME=PORT,DOMAIN; 'scrimp invite' prints the command for another machine");
+                    "There is no application yet. Add one: scrimp add NAME=PORT,DOMAIN. To add another machine,"
+                            + " run 'scrimp invite'");
         }
         List<String> closed = applications.stream()
                 .filter(StatusSummary::isClosed)

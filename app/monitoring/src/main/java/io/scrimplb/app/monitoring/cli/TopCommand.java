@@ -29,9 +29,9 @@ public record TopCommand(CommandContext context) {
                 "",
                 "Example:  scrimp top",
                 "",
-                "Press q or Ctrl-C to quit, n for endpoints and a for applications. r, e, 9 and f",
-                "sort by requests, errors, 99th percentile and requests in flight.",
-                "If the output is not a terminal, it prints the table once.");
+                "Press 'n' to show endpoints, 'a' to show applications, or 'q' to quit. Sort by",
+                "requests ('r'), errors ('e'), 99th percentile ('9') or requests in flight ('f').",
+                "If the output is not a terminal, the table is printed once.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.runs(spec, () -> show(new StatusReader(ProcessApi.find(context.locate(flags)))));
     }

@@ -14,7 +14,7 @@ public final class AccessLogSchema implements ConfigSection {
     static final Key<AccessLogConfig.Format> FORMAT = Key.of(
             "format",
             ScalarTypes.choice("format", AccessLogConfig.Format.class),
-            "Format of the log lines. 'off' disables the log. Default: json if target is set, otherwise off.");
+            "Format of the log lines. 'off' disables the log. Default: 'json' if 'target' is set, otherwise 'off'.");
     private static final ScalarType<Optional<Path>> STDOUT_OR_FILE = new ScalarType<>(
             "stdout or file",
             text -> text.equals("stdout") ? Optional.empty() : Optional.of(ScalarTypes.FILE.parse(text)));

@@ -17,7 +17,8 @@ public final class AlertSchema implements ConfigSection {
             Key.of(
                             "format",
                             ScalarTypes.choice("format", AlertConfig.Format.class),
-                            "json sends a JSON object. ntfy sends plain text to an ntfy topic, for push"
+                            "Format of the alerts. 'json' sends a JSON object. 'ntfy' sends plain text to an"
+                                    + " ntfy topic, for push"
                                     + " notifications on phones.")
                     .defaultsTo("json"),
             Key.of(

@@ -26,7 +26,7 @@ public final class LoadBalancerMetrics {
     private static final Descriptor CERTIFICATE_EXPIRY = new Descriptor(
             "scrimp_certificate_expiry_seconds", "Time until a certificate expires. Negative once it has expired.");
     private static final Descriptor MAINTENANCE = new Descriptor(
-            "scrimp_maintenance", "1 for an application that is closed for maintenance. Others have no series.");
+            "scrimp_maintenance", "1 while an application is closed for maintenance. Otherwise the series is omitted.");
     private static final Descriptor BUFFER_MEMORY = new Descriptor(
             "scrimp_buffer_memory_bytes",
             "Memory that is allocated for network buffers. It includes idle buffers that are pooled for reuse, so it stays high after a burst of traffic.");

@@ -148,7 +148,8 @@ final class TrafficCollector implements MultiCollector {
     private void collectConditions(Collection<UpstreamCondition> all, MetricSnapshots.Builder snapshots) {
         MetricFamily states = new MetricFamily(
                 MetricNames.BACKEND_STATE,
-                "Whether an endpoint is in this state: 1 or 0. States other than fit have no series while they are 0.",
+                "1 if the endpoint is in this state, otherwise 0. Series with the value 0 are omitted, except"
+                        + " for the state 'fit'.",
                 "app",
                 "backend",
                 "state");

@@ -46,7 +46,7 @@ public final class ExplainResource {
         Optional<String> url = request.parameter("url");
         if (url.isEmpty()) {
             return Reply.text(
-                    400, "the url parameter is required, as in /api/v1/explain?url=https://blog.example.com/");
+                    400, "the 'url' parameter is required, as in /api/v1/explain?url=https://blog.example.com/");
         }
         List<Explanation> steps = new ArrayList<>();
         HypotheticalRequest asked;

@@ -119,8 +119,9 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
                                 .filter(one -> added.contains(one.name()))
                                 .filter(one -> one.endpoints().stream()
                                         .anyMatch(endpoint -> !endpoint.member().equals(EndpointSpec.STATIC_MEMBER)))
-                                .map(one -> one.name() + " already exists; this document will receive a share of its"
-                                        + " requests and determine its settings"))
+                                .map(
+                                        one -> one.name()
+                                                + " already exists; this document will determine its settings and add endpoints that share its requests"))
                 .toList();
         return new Effects(lines, List.of(), !lines.isEmpty());
     }

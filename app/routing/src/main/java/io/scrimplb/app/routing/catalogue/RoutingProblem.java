@@ -23,19 +23,20 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint",
             "It has no running instance on {host}.",
-            "Start its container, if it has one. If the application was removed from that machine, this"
+            "If the application runs in a container, start the container. If the application was removed from"
+                    + " that machine, this"
                     + " problem clears within ten minutes.")),
     MACHINE_AWAY(error(
             Subject.APPLICATION,
             "The machine of {name} is away",
             "The backend on {host} is not connected.",
-            "Check that the machine is running, and start Scrimp on it. If it is gone for good, this problem"
+            "Check that the machine is running, and start Scrimp on it. If the machine is gone for good, this problem"
                     + " clears after a day.")),
     INVITED_MACHINE_AWAY(error(
             Subject.APPLICATION,
             "The machine of {name} is away",
             "The backend on {host} is not connected.",
-            "Check that the machine is running, and start Scrimp on it. If it is gone for good, run 'scrimp"
+            "Check that the machine is running, and start Scrimp on it. If the machine is gone for good, run 'scrimp"
                     + " revoke {member}'.")),
     MACHINE_REVOKED(error(
             Subject.APPLICATION,
@@ -52,7 +53,8 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint in service",
             "{endpoint} was taken out of service, and no other endpoint is left.",
-            "Put it back into service in the console or with 'scrimp drain --undo', or close the application"
+            "Put it back into service with 'scrimp drain --undo' or in the console. Alternatively,"
+                    + " close the application"
                     + " for maintenance.")),
     PORT_CLOSED(error(
             Subject.APPLICATION,
@@ -90,8 +92,8 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} cannot be reached over HTTPS",
             "The TLS handshake with {endpoint} fails.",
-            "Check its certificate and the backend-tls setting. If it does not speak HTTPS, set its protocol"
-                    + " to http.")),
+            "Check its certificate and the backend-tls setting. If the application does not speak HTTPS, set"
+                    + " its protocol to 'http'.")),
     ENDPOINT_NOT_RESPONDING(error(
             Subject.APPLICATION,
             "{name} is not responding",
@@ -101,7 +103,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} is not responding",
             "{endpoint} closes connections without an answer.",
-            "Check the application's log. If it speaks HTTPS, set its protocol to https.")),
+            "Check the application's log. If the application speaks HTTPS, set its protocol to 'https'.")),
     ENDPOINT_RETURNS_ERRORS(error(
             Subject.APPLICATION,
             "{name} returns errors",
@@ -143,8 +145,8 @@ public enum RoutingProblem implements ProblemCode {
                     "{endpoint} sent surplus bytes after the end of a response, and those bytes could have reached"
                             + " another client. Its connections will not be reused for the next {minutes} minutes.",
                     "Fix the application: Content-Length must count bytes rather than characters, a response to HEAD"
-                            + " must have no body, and the body of each request must be read. Until then, set reuse-connections:"
-                            + " false for it.")
+                            + " must have no body, and the body of each request must be read. As a workaround,"
+                            + " set 'reuse-connections: false' for the application.")
             .withCondition("surplus")),
     ERRORS_FROM_ENDPOINT(error(
                     Subject.APPLICATION,
@@ -168,7 +170,8 @@ public enum RoutingProblem implements ProblemCode {
                     Subject.APPLICATION,
                     "Requests to {name} fail",
                     "The application resets connections or sends invalid responses ({cause}).",
-                    "Set the protocol that the application speaks, such as https, or check its log.")
+                    "Check the application's log, and make sure that its 'protocol' setting is correct (for"
+                            + " example, 'https').")
             .withCondition(Problem.FAILING)),
     RESPONSES_TIMED_OUT(error(
                     Subject.APPLICATION,
@@ -234,7 +237,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} is overloaded",
             "The application does not answer at unix:{socket} on {machine} ({error}).",
-            "Give it more workers or a longer backlog.")),
+            "Give the application more workers or a longer listen backlog.")),
     PATH_IN_HOME_DIRECTORY(error(
             Subject.APPLICATION,
             "{name} is in a home directory",
@@ -243,7 +246,7 @@ public enum RoutingProblem implements ProblemCode {
     LOCAL_CONNECTION_LIMIT(warning(
             "files and sockets",
             "{machine} is refusing connections to files and sockets",
-            "Most of the {limit} connections that the available memory allows are in use.",
+            "The available memory allows {limit} connections, and most of them are in use.",
             "Give this process a larger heap.")),
     BACKEND_NOT_RESPONDING(warning(
                     "backend",
@@ -274,7 +277,7 @@ public enum RoutingProblem implements ProblemCode {
                     "load balancer",
                     "The load balancer {name} is gone",
                     "It left the cluster without shutting down properly.",
-                    "Restart it, or repair the network. If it is gone for good, send DELETE to"
+                    "Restart it, or repair the network. If the load balancer is gone for good, send DELETE to"
                             + " /api/v1/load-balancers/{id}.")
             .withCondition(Problem.AWAY)),
     BALANCER_ISOLATED(error(
@@ -298,7 +301,7 @@ public enum RoutingProblem implements ProblemCode {
             "standard ports",
             "{machine} does not serve the standard ports",
             "The default listen port is {port}, because {errors}.",
-            "Free the ports that are in use, and restart Scrimp. If permission is denied, run it as root or"
+            "Free the ports that are in use, and restart Scrimp. If permission is denied, run Scrimp as root or"
                     + " set 'sysctl net.ipv4.ip_unprivileged_port_start=80'. To keep another port, give the applications"
                     + " a listen-port.")),
     PORT_IN_USE(error(

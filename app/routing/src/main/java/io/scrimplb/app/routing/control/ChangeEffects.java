@@ -85,7 +85,7 @@ public final class ChangeEffects {
                         .needsHttp(ApplicationProtocol.TLS.label().equals(one.protocol())))
                 .map(one -> "applications/" + one.name()
                         + ": has a filter, condition or limit that needs HTTP, but the protocol is " + one.protocol()
-                        + "; keep only allow and deny, with conditions on clients");
+                        + "; use only the 'allow' and 'deny' filters, and only 'clients' conditions");
         return Stream.concat(ofHttp, ofUdp).toList();
     }
 
@@ -144,7 +144,7 @@ public final class ChangeEffects {
             if (!weight.equals(oldWeight)) {
                 changes.add(object
                         + weight.map(chosen -> " gets the weight " + chosen + " instead of " + endpoint.weight())
-                                .orElse(" returns to the weight in its own definition"));
+                                .orElse(" returns to its configured weight"));
             }
         }
         if (lost && left == 0) {

@@ -34,13 +34,14 @@ public enum RegistryProblem implements ProblemCode {
             leftOut("The address {address} leads to this load balancer's own host, not to the backend.", "")),
     ADDRESS_NEEDS_TUNNEL(leftOut(
             "The address {address} leads to this load balancer's own host, not to the backend.",
-            "To reach a loopback address of a backend, set 'tunnel' to 'auto' there.")),
+            "To reach a backend's loopback address, set 'tunnel' to 'auto' on that backend.")),
     ADDRESS_NOT_PROVEN(leftOut(
             "The backend announces {address} but connects from {origin}, and its join token does not name"
                     + " the announced address.",
             "If the address is right, use a token with --addresses {address}.")),
     ADDRESS_OF_OTHER_BALANCER(leftOut(
-            "The address {address} belongs to another load balancer, and the backend's join token does not name it.",
+            "The address {address} belongs to another load balancer, and the backend's join token does not list"
+                    + " that address.",
             "If the address is right, use a token with --addresses {address}.")),
     ADDRESS_OF_INTERNAL_PORT(leftOut(
             "Port {port} of {address} is this load balancer's admin address or cluster port, or serves one"
@@ -59,7 +60,7 @@ public enum RegistryProblem implements ProblemCode {
                     + " balancer itself is listening.",
             "Give the application another port.")),
     REWRITE_HOST_NOT_ALLOWED(leftOut(
-            "{source} rewrites the host to {host}, which it is not allowed to use, so its endpoint is left out.",
+            "{source} is not allowed to rewrite the host to {host}, so its endpoint is left out.",
             "Use a domain that its join token allows, or use localhost with \"tunnel\": \"on\".")),
     BACKEND_CA_INVALID(leftOut(
             "{source} names a CA for backend-tls that {error}, so its endpoint is left out.",
@@ -89,7 +90,7 @@ public enum RegistryProblem implements ProblemCode {
     DOMAINS_MISSING(leftOut(
             "{source} offers the application with protocol 'tls' but without domains, so its connections"
                     + " cannot be told apart from others.",
-            "Add its domains, or use the protocol tcp.")),
+            "Add the application's domains, or set its protocol to 'tcp'.")),
     DOMAINS_NOT_ALLOWED(notRouted(
             "{source} claims {domains}, which is not in allowed-domains of this load balancer.",
             "Extend allowed-domains, or use another domain.")),
@@ -102,7 +103,7 @@ public enum RegistryProblem implements ProblemCode {
     LISTEN_PORT_INVALID(notRouted("{source} asks for port {port}, which does not exist.", "Correct listen-port.")),
     LISTEN_PORT_NOT_ALLOWED(notRouted(
             "{source} needs port {port}, which is not in allowed-listen-ports of this load balancer.",
-            "Add the port there and run 'scrimp reload', or choose another listen-port.")),
+            "Add the port to allowed-listen-ports and run 'scrimp reload', or choose another listen-port.")),
     LISTEN_PORT_NOT_IN_TOKEN(notRouted(
             "{source} needs port {port}, which its join token does not allow. The token covers {allowed}.",
             "Use another listen-port or another token.")),
@@ -124,7 +125,8 @@ public enum RegistryProblem implements ProblemCode {
             "The application with the invalid name '{application}' is left out.",
             "Use up to 64 letters, digits, dots, underscores and hyphens.")),
     APPLICATION_NAME_AMBIGUOUS(ofMember(
-            "Applications that belong to different owners have the same name and domain, so these are left out: {applications}.",
+            "These applications are left out, because they have the same name and domain but different owners:"
+                    + " {applications}.",
             "Rename them.")),
     TOO_MANY_APPLICATIONS(ofMember(
             "Application {application} is left out, because the limit of {limit} applications has been reached.",
@@ -140,7 +142,8 @@ public enum RegistryProblem implements ProblemCode {
             "{source} offers more endpoints than the load balancer has room for, so only {count} are used.",
             "Announce fewer endpoints.")),
     NO_ROOM_FOR_DOMAINS(notRouted(
-            "{source} claims more names than the load balancer has room for, so {domain} and {count} more are left out.",
+            "{source} claims more domains than the load balancer has room for, so {domain} and {count} more are"
+                    + " left out.",
             "Announce fewer domains or paths.")),
     TOO_MANY_VERSIONS(leftOut(
             "{source} offers more than {limit} versions, and the additional ones are left out.",
@@ -148,8 +151,8 @@ public enum RegistryProblem implements ProblemCode {
     TOO_MANY_CERTIFICATE_NAMES(error(
             Subject.APPLICATION,
             "A domain of {name} has no certificate",
-            "No certificate is ordered for {domain}, because members with join tokens have too many names.",
-            "Give them separate tokens, or configure a certificate file.")),
+            "No certificate is ordered for {domain}, because members with join tokens have too many domain names.",
+            "Give those members separate tokens, or configure a certificate file.")),
 
     // Conflicts between backends that announce the same application.
     ENDPOINT_PROTOCOLS_DIFFER(leftOut(
@@ -170,7 +173,7 @@ public enum RegistryProblem implements ProblemCode {
     FILTERS_DIFFER(leftOut(
             "{source}{endpoint} is left out, because its filters differ from those of"
                     + " {other}{other-endpoint}, which are in force.",
-            "Give both the same filters, or give one of them another application name.")),
+            "Use the same filters in both definitions, or rename one of the applications.")),
     APPLICATION_OF_OTHER_OWNER(
             leftOut(
                     "{source} is left out, because the application belongs to {owner} and has domains or ports that"
@@ -192,14 +195,14 @@ public enum RegistryProblem implements ProblemCode {
     PROTECTED_UNTIL_REMOVED(leftOut("", "If the protected backends are gone for good, run 'scrimp remove {name}'.")),
     PROTECTION_DIFFERS(leftOut(
             "{source} is left out, because its filters differ from those that protect the application.",
-            "Give it the same filters, or another application name.")),
+            "Use the same filters, or choose another application name.")),
     CONTAINER_IS_OLDER(leftOut(
-            "{source} is left out, because its container is older than the one that set the application's"
-                    + " protection, and the two have different filters.",
+            "{source} is left out, because its container is older than another container that protects the"
+                    + " application with different filters.",
             "Start the newer container, or recreate this one.")),
     CONTAINER_SEEMS_OLDER(leftOut(
-            "{source} is left out, because its container is older than the one that set the application's"
-                    + " protection, and the two have different filters.",
+            "{source} is left out, because its container is older than another container that protects the"
+                    + " application with different filters.",
             "Start the newer container, or make sure that the machine's clock is right and then recreate this one.")),
     CLOSED_APPLICATION_GONE(closed("Define the application again, or")),
     CLOSED_DEFINITION_INVALID(closed("Correct the definition, or delete it and")),
@@ -217,25 +220,25 @@ public enum RegistryProblem implements ProblemCode {
                             + " {applications} during an outage.",
                     "Run 'scrimp remove' for applications that are gone.")
             .withCondition("unrecorded")),
-    PORT_OPEN_TO_ALL(
-            warning(
-                    Subject.APPLICATION,
-                    "{name} is open to everyone",
-                    "Port {port} is open to all clients, and the application on {source} sees every connection as"
-                            + " coming from localhost. This is unsafe if the application trusts local connections.",
-                    "Restrict access with the 'allow' filter, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to be public.")),
-    UDP_PORT_MAY_AMPLIFY(
-            warning(
-                    Subject.APPLICATION,
-                    "{name} is open to everyone",
-                    "Port {port} is open to all clients, so attackers can forge the sender address and use its"
-                            + " responses to flood other hosts.",
-                    "Restrict access with the 'allow' filter, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to be public.")),
+    PORT_OPEN_TO_ALL(warning(
+            Subject.APPLICATION,
+            "{name} is open to everyone",
+            "Port {port} is open to all clients, and the application on {source} sees every connection as"
+                    + " coming from localhost. This is unsafe if the application trusts local connections.",
+            "Restrict access with the 'allow' filter. Set 'allow' to [\"0.0.0.0/0\", \"::/0\"] if the"
+                    + " port is meant to be public.")),
+    UDP_PORT_MAY_AMPLIFY(warning(
+            Subject.APPLICATION,
+            "{name} is open to everyone",
+            "Port {port} is open to all clients, so attackers can forge the sender address and use its"
+                    + " responses to flood other hosts.",
+            "Restrict access with the 'allow' filter. Set 'allow' to [\"0.0.0.0/0\", \"::/0\"] if the"
+                    + " port is meant to be public.")),
     AUTH_LOGIN_UNUSABLE(
             lockedOut("The 'auth' filter {error}, so clients of {domains} get 503.", "To fix this, {remedy}.")),
     AUTH_NEEDS_HTTP(lockedOut(
             "The 'auth' filter cannot inspect the connections of this application, so they are closed.",
-            "Use the protocol http, or exempt its domains with an 'unless' condition.")),
+            "Set the protocol to 'http', or exempt the application's domains with an 'unless' condition.")),
     AUTH_CONDITION_READS_SECRET(lockedOut(
             "A condition inspects cookies or passwords that are hidden from tenants, so clients get 503.",
             "Remove the condition on Cookie or Authorization.")),
@@ -263,13 +266,14 @@ public enum RegistryProblem implements ProblemCode {
             "Give the application its own domain.")),
 
     // Reasons why a requested route is not granted; see Obstacle.
-    ROUTE_TAKEN(lostClaim("application {holder} claimed it first.", "Give one of them another domain, path or port.")),
+    ROUTE_TAKEN(lostClaim(
+            "application {holder} claimed it first.",
+            "Give one of the two applications another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
             "that route is reserved for the protected application {holder}.",
             "Use another domain or path, or run 'scrimp remove {holder}' if that application is gone.")),
     ROUTE_WAITS_FOR_STARTUP(lostClaim(
-            "this load balancer has just started and is waiting for backends that have the cluster-secret to"
-                    + " claim their routes first.",
+            "this load balancer has just started, and backends with the cluster-secret get to claim their routes first.",
             "Wait a few seconds.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
     ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
@@ -334,14 +338,14 @@ public enum RegistryProblem implements ProblemCode {
                     "listener",
                     "There is no certificate for HTTPS yet",
                     "No certificate is configured, so clients get a self-signed one.",
-                    "Set tls-chain-location and tls-key-location, turn on acme, or add the port to plain-ports.")
+                    "Set tls-chain-location and tls-key-location, turn on 'acme', or add the port to plain-ports.")
             .withCondition(Problem.SELF_SIGNED)),
     HTTP3_NEEDS_HTTPS(warning(
             "http3", "HTTP/3 is not available on {machine}", "HTTP/3 is not served, because it needs HTTPS.", "")),
     CONSOLE_NEEDS_HTTPS(warning(
             "console",
             "The console is not available on {machine}",
-            "The console is not served at {domain}, because it needs HTTPS.",
+            "The console needs HTTPS, so it is not served at {domain}.",
             "")),
     HTTPS_NOT_CONFIGURED(warning(
             "listener",

@@ -82,8 +82,8 @@ record CanaryTrial(
         }
         boolean good = verdict.result() == CanaryJudge.Result.GOOD;
         if (!own.fit() || (good && fitFor.compareTo(rules.stepTime()) < 0)) {
-            return undecided("one of its endpoints is or was unavailable; the roll-out continues once all of them"
-                    + " have been healthy for a whole step");
+            return undecided(
+                    "one of its endpoints is or was unavailable; the roll-out continues once all its endpoints have been healthy for a whole step");
         }
         return verdict;
     }

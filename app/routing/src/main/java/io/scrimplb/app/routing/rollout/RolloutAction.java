@@ -122,7 +122,7 @@ public enum RolloutAction {
             throw new Refused(entry.sentence() + "; there is nothing to hold");
         }
         if (version.equals(plan.current())) {
-            throw new Refused(version + " is the current version; hold the version that should not get more clients");
+            throw new Refused(version + " is the current version; only other versions can be put on hold");
         }
         RolloutState next = state.withMark(version, new Mark(Mark.Kind.HELD, why, at));
         return entry.role() == Role.CANARY ? next.withStep(version, state.stepOf(version), at) : next;

@@ -239,7 +239,7 @@ public final class Rollouts {
         Rollout rollout = known.get(application);
         if (rollout == null || rollout.plan().versions().isEmpty()) {
             throw new RolloutAction.Refused(
-                    application + " has no endpoint with a version; set 'version' of the application");
+                    application + " has no endpoint with a version; set 'version' in the application's definition");
         }
         RolloutPlan before = rollout.plan();
         Entry entry = before.entry(ApplicationVersion.of(application, version))

@@ -71,7 +71,7 @@ class RegistryQuotaTest {
         TestCluster cluster = new TestCluster();
         cluster.limited("guest", TOKEN, applications("a", 11, 50));
         assertThat(hosts(cluster, "a")).isEqualTo(ApplicationQuota.NAMES_PER_LIMITED_MEMBER);
-        assertThat(cluster.problems()).singleElement().asString().contains("application a10", "more names than");
+        assertThat(cluster.problems()).singleElement().asString().contains("application a10", "more domains than");
     }
 
     @Test

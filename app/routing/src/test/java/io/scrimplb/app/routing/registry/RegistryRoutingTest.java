@@ -103,8 +103,9 @@ class RegistryRoutingTest {
         cluster.registry.staticApplications(List.of(fromFile("legacy", ApplicationProtocol.HTTP, "a.example.com")));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / legacy");
         assertThat(cluster.problems())
-                .containsExactly(
-                        "application blog: The application claims :8080 a.example.com/, but application legacy claimed it first. Hint: Give one of them another domain, path or port.");
+                .containsExactly("application blog: The application claims :8080 a.example.com/, but application legacy"
+                        + " claimed it first. Hint: Give one of the two applications another domain,"
+                        + " path or port.");
     }
 
     @Test
@@ -164,8 +165,9 @@ class RegistryRoutingTest {
                 .backend("web2", http("two", "a.example.com", "b.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / one", "8080 b.example.com / two");
         assertThat(cluster.problems())
-                .containsExactly(
-                        "application two: The application claims :8080 a.example.com/, but application one claimed it first. Hint: Give one of them another domain, path or port.");
+                .containsExactly("application two: The application claims :8080 a.example.com/, but application one"
+                        + " claimed it first. Hint: Give one of the two applications another domain,"
+                        + " path or port.");
 
         cluster.die("web1");
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / two", "8080 b.example.com / two");
@@ -207,7 +209,8 @@ class RegistryRoutingTest {
                 .containsExactlyInAnyOrder(
                         "application db: The application claims :8081 tcp, but port 8081 is used by application site for HTTP. Hint: Use another listen-port.",
                         "application late: The application claims :8082 */, but port 8082 is used by application cache for TCP. Hint: Use another listen-port.",
-                        "application cache2: The application claims :8082 tcp, but application cache claimed it first. Hint: Give one of them another domain, path or port.");
+                        "application cache2: The application claims :8082 tcp, but application cache claimed it"
+                                + " first. Hint: Give one of the two applications another domain, path or port.");
 
         cluster.die("web");
         assertThat(cluster.listeners()).contains("8081 Tcp");

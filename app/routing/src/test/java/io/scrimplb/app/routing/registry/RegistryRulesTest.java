@@ -133,7 +133,7 @@ class RegistryRulesTest {
         assertThat(upstream().endpoints()).hasSize(endpoints);
         assertThat(cluster.problems())
                 .hasSize(1 - endpoints)
-                .allMatch(line -> line.contains("rewrites the host to " + host));
+                .allMatch(line -> line.contains("is not allowed to rewrite the host to " + host));
     }
 
     @Test

@@ -61,8 +61,8 @@ final class RegistryTunnelTest {
         assertThat(cluster.registry.refusals().get(cluster.member("pi").id()))
                 .singleElement()
                 .asString()
-                .endsWith(
-                        "the 'allow' filter, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to be public.");
+                .endsWith("the 'allow' filter. Set 'allow' to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to"
+                        + " be public.");
 
         directly(database(null), http("blog"));
         assertThat(cluster.problems()).isEmpty();

@@ -33,7 +33,8 @@ public final class UnixSockets {
     private static final long RETRY_MILLIS = 70;
 
     private static final String CHANGING =
-            "files come and go in the directories above it; keep it directly in one of allowed-dirs";
+            "the socket's parent directories keep changing; put the socket directly in a directory listed in"
+                    + " allowed-dirs";
 
     /**
      * The sockets of container engines, which must not be exposed to clients by accident. Access to an engine's socket
