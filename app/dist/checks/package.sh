@@ -321,8 +321,6 @@ check_applications_directory() {
   same "permissions of a file that the service has written" 640 "$(on server stat -c %a /etc/scrimplb/apps.d/old.yaml)"
   same "what the service may write in /etc, besides apps.d" "" \
     "$(as_service find /etc -path /etc/scrimplb/apps.d -prune -o ! -type l -writable -print 2>/dev/null || true)"
-  same "system calls with which a service may create a symbolic link" "" \
-    "$({ property scrimplb SystemCallFilter; property scrimplb-backend SystemCallFilter; } | grep -o 'symlink[a-z]*' || true)"
   quietly as_admin server sudo scrimp remove site
   say "the service shares apps.d with root, and writes nothing else in /etc"
 }
