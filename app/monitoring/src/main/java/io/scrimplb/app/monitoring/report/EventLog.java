@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.routing.registry.ApplicationNames;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.seed.io.JsonBinding;
 import java.io.IOException;
@@ -46,7 +47,9 @@ public final class EventLog {
          */
         String group() {
             return event.byTenant()
-                            || (event.revision().isEmpty() && event.object().contains("@"))
+                            || (event.revision().isEmpty()
+                                    && ApplicationNames.isQualified(
+                                            event.target().application()))
                     ? "@"
                     : event.kind();
         }

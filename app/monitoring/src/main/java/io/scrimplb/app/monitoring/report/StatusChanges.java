@@ -5,6 +5,7 @@ import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.registry.ApplicationNames;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -253,20 +254,35 @@ final class StatusChanges {
         Set<String> now = texts(after);
         for (Problem problem : after.problems()) {
             if (!hasOwnEvent(problem) && !known.contains(text(problem))) {
-                events.add(new ClusterEvent(
-                        problem.severity() == Problem.Severity.ERROR
-                                ? ClusterEvent.Severity.ERROR
-                                : ClusterEvent.Severity.WARNING,
-                        "problem-began",
-                        Target.of(problem),
-                        problem.message()));
+                addProblemEvent(
+                        problem,
+                        new ClusterEvent(
+                                problem.severity() == Problem.Severity.ERROR
+                                        ? ClusterEvent.Severity.ERROR
+                                        : ClusterEvent.Severity.WARNING,
+                                "problem-began",
+                                Target.of(problem),
+                                problem.message()));
             }
         }
         for (Problem problem : before.problems()) {
             if (!hasOwnEvent(problem) && !now.contains(text(problem))) {
-                events.add(ClusterEvent.info("problem-ended", Target.of(problem), "solved: " + problem.message()));
+                addProblemEvent(
+                        problem,
+                        ClusterEvent.info("problem-ended", Target.of(problem), "solved: " + problem.message()));
             }
         }
+    }
+
+    /**
+     * Adds an event about a problem. A subject that is named after a tenant's application or a lease is attributed to a
+     * tenant. The certificates of a load balancer have a name of the same form, but belong to the operator.
+     */
+    private void addProblemEvent(Problem problem, ClusterEvent event) {
+        Subject subject = problem.subject();
+        boolean byTenant =
+                ApplicationNames.isQualified(subject.name()) && !subject.kind().equals("certificates of");
+        events.add(byTenant ? event.causedByTenant() : event);
     }
 
     private static Set<String> texts(Status status) {

@@ -204,6 +204,24 @@ final class StatusChangesTest {
     }
 
     @Test
+    void problemsOfLeasesAndTenantsDoNotEvictACertificateProblemOfALoadBalancer() {
+        EventLog log = new EventLog(Clock.systemUTC());
+        Status empty = new Look().status();
+        Subject certificates = new Subject("certificates of", "lb1@10.0.0.1:9999");
+        StatusChanges.between(empty, new Look().problem(certificates, "expired").status())
+                .forEach(log::add);
+
+        for (int i = 0; i < EventLog.CAPACITY; i++) {
+            Look noisy = new Look()
+                    .problem(new Subject("member", "a" + i + "@" + ADDRESS), "is refused")
+                    .problem(new Subject("upstream", "a" + i + "@evil.test"), "is refused");
+            StatusChanges.between(empty, noisy.status()).forEach(log::add);
+        }
+
+        assertThat(log.since("").findValuesAsText("object")).contains(certificates.toString());
+    }
+
+    @Test
     void theLabelsOfEventsHaveNoInternalNames() {
         var backend = new MemberStatus(
                 "a",

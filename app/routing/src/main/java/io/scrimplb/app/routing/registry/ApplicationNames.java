@@ -110,7 +110,7 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     }
 
     /** Returns whether a name is the qualified name of a tenant's application. */
-    static boolean isQualified(String name) {
+    public static boolean isQualified(String name) {
         return name.indexOf('@') >= 0;
     }
 
