@@ -92,6 +92,33 @@ class VirtualIpIT {
 
     @Test
     void theHolderNeverLosesAnIpv6AddressWhileAnnouncingIt() throws Exception {
+        Set<String> interfaces = new HashSet<>();
+        List<String> changes = ipv6ChangesDuringTakeover();
+        assertThat(changes).isNotEmpty();
+        for (String change : changes) {
+            String[] words = change.split(" +", -1);
+            if (words[0].equals("Deleted")) {
+                interfaces.remove(words[2]);
+            } else {
+                interfaces.add(words[1]);
+            }
+            assertThat(interfaces)
+                    .as("interfaces with the address after %s", change)
+                    .isNotEmpty();
+        }
+    }
+
+    @Test
+    void anIpv6AddressThatIsConfiguredOnTheLoopbackInterfaceIsNotCopied() throws Exception {
+        settings = """
+            "virtual-ip": {"address": "%s/64", "interface": "lo"}
+            """.formatted(VIRTUAL6);
+
+        assertThat(ipv6ChangesDuringTakeover()).isNotEmpty().allMatch(change -> change.contains(VIRTUAL6 + "/64"));
+    }
+
+    /** Starts a load balancer, and returns the kernel's reports about the virtual IPv6 address. */
+    private List<String> ipv6ChangesDuringTakeover() throws Exception {
         List<String> command = new ArrayList<>(fabric.on("lb1"));
         command.addAll(List.of("ip", "-6", "-oneline", "monitor", "address"));
         Path events = directory.resolve("address-events");
@@ -106,22 +133,9 @@ class VirtualIpIT {
             monitor.destroy();
         }
 
-        Set<String> interfaces = new HashSet<>();
-        List<String> changes = Files.readAllLines(events).stream()
+        return Files.readAllLines(events).stream()
                 .filter(line -> line.contains(VIRTUAL6 + "/"))
                 .toList();
-        assertThat(changes).isNotEmpty();
-        for (String change : changes) {
-            String[] words = change.split(" +", -1);
-            if (words[0].equals("Deleted")) {
-                interfaces.remove(words[2]);
-            } else {
-                interfaces.add(words[1]);
-            }
-            assertThat(interfaces)
-                    .as("interfaces with the address after %s", change)
-                    .isNotEmpty();
-        }
     }
 
     static Stream<String> clientNetworks() {

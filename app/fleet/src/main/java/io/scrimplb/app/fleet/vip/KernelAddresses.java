@@ -189,7 +189,7 @@ final class KernelAddresses {
 
     private void assign(Program ip, long seconds) throws IOException {
         for (Address address : addresses) {
-            if (isIpv6(address) && loopbackHasIpv6) {
+            if (hasLoopbackCopy(address)) {
                 ip.say("address replace " + onLoopback(address) + " valid_lft " + seconds
                         + " preferred_lft 0 nodad noprefixroute");
             }
@@ -225,7 +225,7 @@ final class KernelAddresses {
         stopRenewing();
         for (Address address : addresses) {
             tryToDelete(delete(address));
-            if (isIpv6(address)) {
+            if (hasLoopbackCopy(address)) {
                 tryToDelete("address delete " + onLoopback(address));
             }
         }
@@ -271,6 +271,11 @@ final class KernelAddresses {
 
     private String delete(Address address) {
         return "address delete " + address + " dev " + device;
+    }
+
+    private boolean hasLoopbackCopy(Address address) {
+        // An interface cannot have the same IPv6 address twice, even with different prefix lengths.
+        return isIpv6(address) && loopbackHasIpv6 && !device.equals("lo");
     }
 
     private static String onLoopback(Address address) {
