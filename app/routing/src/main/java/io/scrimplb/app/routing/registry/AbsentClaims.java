@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.Claims;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -14,13 +15,20 @@ import java.util.Map;
  * decide who gets a route. An absent claim does not keep anyone from using the route in the meantime. Not thread-safe.
  */
 final class AbsentClaims {
+    /** Whether the port and host were using the protocol of a claim. */
+    enum Standing {
+        HOLDER,
+        /** The protocol was in use, but only because the holders were absent. */
+        STAND_IN,
+        WAITING
+    }
+
     /**
      * One claim, as it was when its application was last present.
      *
-     * @param heldPort whether the port and host were using the protocol of this claim
      * @param restored whether the claim was saved by an earlier run of the load balancer
      */
-    record Entry(String host, RouteClaim claim, boolean heldPort, boolean restored) {
+    record Entry(String host, RouteClaim claim, Standing standing, boolean restored) {
         /** Parses the result of {@link #toLine}, and throws a runtime exception if the line is damaged. */
         static Entry parse(String line) {
             List<String> fields = List.of(line.split("\t", -1));
@@ -36,7 +44,7 @@ final class AbsentClaims {
                     Route.Kind.valueOf(fields.get(5)),
                     List.copyOf(fields.subList(8, fields.size())),
                     claimant);
-            return new Entry(fields.get(7), claim, Boolean.parseBoolean(fields.get(6)), true);
+            return new Entry(fields.get(7), claim, Standing.valueOf(fields.get(6)), true);
         }
 
         String toLine() {
@@ -49,9 +57,13 @@ final class AbsentClaims {
                     Long.toString(claimant.promotedFrom()),
                     Integer.toString(claim.port()),
                     claim.kind().name(),
-                    Boolean.toString(heldPort),
+                    standing.name(),
                     host,
                     String.join("\t", claim.paths()));
+        }
+
+        boolean heldPort() {
+            return standing == Standing.HOLDER;
         }
 
         boolean isOf(String application, int port, Route.Kind kind) {
@@ -60,14 +72,17 @@ final class AbsentClaims {
 
         /**
          * Returns whether a new, conflicting claim counts as a deliberate replacement of this claim. A restored claim
-         * is never replaced, because the newcomer may merely have been read first during startup.
+         * is not replaced during startup, because the newcomer may merely have been read first.
          */
-        boolean yieldsTo(RouteClaim newcomer) {
-            return !restored
+        boolean yieldsTo(RouteClaim newcomer, Uptime now) {
+            return (!restored || now.sinceStart().compareTo(STARTUP) >= 0)
                     && claim.listenPort().equals(newcomer.listenPort())
                     && newcomer.claimant().rank().compareTo(claim.claimant().rank()) <= 0;
         }
     }
+
+    /** How long the sources that are running may take to report their applications after a restart. */
+    private static final Duration STARTUP = Duration.ofMinutes(1);
 
     private final Map<String, List<Entry>> byHost = new HashMap<>();
 
@@ -120,7 +135,7 @@ final class AbsentClaims {
         count(entry, -1);
         List<String> kept = ClaimTable.without(entry.claim().paths(), paths);
         if (!kept.isEmpty()) {
-            add(new Entry(entry.host(), entry.claim().withPaths(kept), entry.heldPort(), entry.restored()));
+            add(new Entry(entry.host(), entry.claim().withPaths(kept), entry.standing(), entry.restored()));
         }
     }
 

@@ -106,6 +106,7 @@ final class ApplicationTable {
 
     /** Sets the current time, which later changes to the table use for their timestamps and deadlines. */
     void setTime(Uptime now) {
+        claims.setTime(now);
         context = new RegisteredApplication.Context(claims, unreachable.keySet(), now);
     }
 

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.registry.AbsentClaims.Standing;
 import io.scrimplb.membership.Claims;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ final class ClaimTable {
     private SortedMap<String, FilePriority> filePriorities = new TreeMap<>();
 
     private ClaimPolicy policy;
+    private Uptime now = Uptime.START;
     private long sequence;
     private boolean shared;
 
@@ -49,6 +51,7 @@ final class ClaimTable {
         ports = previous.ports;
         absent = previous.absent;
         filePriorities = previous.filePriorities;
+        now = previous.now;
         sequence = previous.sequence;
         shared = true;
     }
@@ -66,6 +69,10 @@ final class ClaimTable {
             filePriorities = new TreeMap<>(filePriorities);
             shared = false;
         }
+    }
+
+    void setTime(Uptime time) {
+        now = time;
     }
 
     /** Replaces the policy after a reload. */
@@ -197,11 +204,12 @@ final class ClaimTable {
 
     private AbsentClaims.Entry toAbsent(String host, RouteClaim claim) {
         PortUsage port = port(claim);
-        // An application that only stands in for an absent holder has no right to get the port back.
-        boolean holdsPort = port.forwards(claim.kind(), host)
-                && !absent.holdsAgainst(port, claim.kind())
-                && !absent.holdsAgainst(host, claim);
-        return new AbsentClaims.Entry(host, claim, holdsPort, false);
+        Standing standing = Standing.WAITING;
+        if (port.forwards(claim.kind(), host)) {
+            boolean holderIsAbsent = absent.holdsAgainst(port, claim.kind()) || absent.holdsAgainst(host, claim);
+            standing = holderIsAbsent ? Standing.STAND_IN : Standing.HOLDER;
+        }
+        return new AbsentClaims.Entry(host, claim, standing, false);
     }
 
     /** Reserves the queue positions that an earlier run has saved. All new claims queue behind them. */
@@ -439,10 +447,12 @@ final class ClaimTable {
                 RouteClaim former = entry.claim();
                 if (claim.resumes(former)) {
                     absent.remove(entry, claim.paths());
-                    if (entry.heldPort()) {
+                    if (entry.heldPort()
+                            || (entry.standing() == Standing.STAND_IN
+                                    && port(claim).awaitsHolder(absent))) {
                         port(claim).giveBack(host, claim, ClaimTable.this.at(host));
                     }
-                } else if (isNew && entry.yieldsTo(claim)) {
+                } else if (isNew && entry.yieldsTo(claim, now)) {
                     absent.remove(entry, former.kind() == claim.kind() ? claim.paths() : former.paths());
                 }
             }
@@ -454,7 +464,7 @@ final class ClaimTable {
                 PortUsage port = port(claim);
                 if (port.suits(claim.kind()) && absent.holdsAgainst(port, claim.kind())) {
                     for (AbsentClaims.Entry entry : absent.all()) {
-                        if (entry.yieldsTo(claim)
+                        if (entry.yieldsTo(claim, now)
                                 && port.excludes(claim.kind(), entry.claim().kind())) {
                             absent.remove(entry, entry.claim().paths());
                         }

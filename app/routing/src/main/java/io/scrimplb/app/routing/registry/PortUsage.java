@@ -162,6 +162,11 @@ final class PortUsage {
         }
     }
 
+    /** Returns whether the applications that held this port are absent, and their protocol has not returned. */
+    boolean awaitsHolder(AbsentClaims absent) {
+        return absent.holdsAgainst(this, returned == null ? use : returned.kind());
+    }
+
     /** Returns whether the two kinds of route compete for this port, even if their hosts differ. */
     boolean excludes(Route.Kind kind, Route.Kind other) {
         return kind != Route.Kind.UDP && other != Route.Kind.UDP && useFor(kind) != useFor(other);

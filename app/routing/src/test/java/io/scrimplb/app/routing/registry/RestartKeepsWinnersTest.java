@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,6 +88,55 @@ class RestartKeepsWinnersTest {
         cluster.nextRun("web", TestCluster.tcp("holder", 8081));
 
         assertThat(winners(cluster)).singleElement().asString().startsWith("new ");
+    }
+
+    @Test
+    void aReplacementKeepsTheRouteEvenIfTheLoadBalancerRestartedDuringTheOutage() {
+        TestCluster next = restart(new TestCluster().backend("web", HOLDER));
+        next.pass(Duration.ofMinutes(1));
+        next.backend("other", RIVAL.withOptions(PROTECTED)).registry.plan();
+
+        assertThat(next.backend("web", HOLDER).upstreamAt("a.test").name()).isEqualTo("rival");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStandInKeepsThePortAcrossARestartUntilAHolderReturns(boolean tenants) {
+        Map<String, Application> applications = Map.of(
+                "holder1", TestCluster.httpAt(8081, "holder1", "a.test"),
+                "holder2", TestCluster.httpAt(8081, "holder2", "b.test"),
+                "stand-in", TestCluster.tcp("stand-in", 8081),
+                "waiting", TestCluster.application("waiting", ApplicationProtocol.TLS, 8081, List.of("/"), "c.test"));
+        BiConsumer<TestCluster, String> start = (cluster, name) -> {
+            cluster.joinBackends(name);
+            cluster.announce(
+                    name,
+                    tenants && !name.startsWith("holder") ? TestCluster.token("*.test") : Claims.UNLIMITED,
+                    new Announcement(1, null, List.of(applications.get(name)), false, TunnelMode.OFF, true));
+            cluster.registry.plan();
+        };
+        List<String> names = new ArrayList<>(List.of("holder1", "holder2", "stand-in", "waiting"));
+        TestCluster first = new TestCluster();
+        names.forEach(name -> start.accept(first, name));
+        TestCluster outage = restart(first);
+        start.accept(outage, "stand-in");
+        start.accept(outage, "waiting");
+
+        Random random = new Random(1);
+        for (int round = 0; round < 100; round++) {
+            Collections.shuffle(names, random);
+            TestCluster next = restart(outage);
+            List<String> arrived = new ArrayList<>();
+            for (String name : names) {
+                start.accept(next, name);
+                arrived.add(name);
+                if (arrived.contains("holder1") || arrived.contains("holder2")) {
+                    assertThat(winners(next)).as("%s", arrived).isNotEmpty().allMatch(one -> one.startsWith("holder"));
+                } else if (arrived.size() == 2) {
+                    assertThat(winners(next)).as("%s", arrived).isEqualTo(winners(outage));
+                }
+            }
+        }
     }
 
     @Test
