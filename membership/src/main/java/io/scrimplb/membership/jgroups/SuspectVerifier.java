@@ -1,6 +1,8 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.membership.transport.NettyTransport;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jgroups.Address;
 import org.jgroups.conf.ClassConfigurator;
@@ -33,6 +35,22 @@ final class SuspectVerifier extends VERIFY_SUSPECT2 {
         if (running && !planned && !suspects.isEmpty()) {
             var unused = timer.schedule(this::judge, timeout * 3 / 2, TimeUnit.MILLISECONDS, false);
             planned = true;
+        }
+    }
+
+    /** Declares the overdue suspects dead, except those that may only be behind a firewall. */
+    @Override
+    public void run() {
+        extendDeadlines();
+        super.run();
+    }
+
+    private synchronized void extendDeadlines() {
+        for (Entry entry : List.copyOf(suspects)) {
+            if (getTransport() instanceof NettyTransport transport && transport.awaitsRelay(entry.suspect())) {
+                removeSuspect(entry.suspect());
+                addSuspects(List.of(entry.suspect()));
+            }
         }
     }
 

@@ -3,6 +3,8 @@ package io.scrimplb.membership.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.UUID;
@@ -37,6 +39,7 @@ final class ConnectionWriter {
     private final AtomicInteger unsentBytes = new AtomicInteger();
 
     private volatile long bigMessageNanos;
+    private boolean failed;
     private volatile long writtenNanos = System.nanoTime();
 
     /**
@@ -83,8 +86,16 @@ final class ConnectionWriter {
             bigMessageNanos = System.nanoTime();
         }
         channel.writeAndFlush(Frames.encode(channel.alloc(), kind, message, offset, length))
-                .addListener(done -> budget.leave(unsentBytes, bytes));
+                .addListener(done -> {
+                    budget.leave(unsentBytes, bytes);
+                    failed |= done.cause() instanceof IOException && !(done.cause() instanceof ClosedChannelException);
+                });
         return true;
+    }
+
+    /** Returns whether the socket has reported an error while writing a frame. Such errors bypass the pipeline. */
+    boolean hasFailed() {
+        return failed;
     }
 
     /**

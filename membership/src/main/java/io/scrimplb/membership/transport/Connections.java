@@ -62,6 +62,7 @@ final class Connections {
     private final Set<MemberConnection> opening = new HashSet<>();
     private final OpenConnections open;
     private final DialAttempts dials = new DialAttempts();
+    private final LostMembers lost = new LostMembers();
     private final RefusalLog refusals = new RefusalLog();
     private long partialBytes;
     private volatile @Nullable Events events;
@@ -133,6 +134,10 @@ final class Connections {
         return refusals;
     }
 
+    LostMembers lost() {
+        return lost;
+    }
+
     DialAttempts dials() {
         return dials;
     }
@@ -197,6 +202,9 @@ final class Connections {
         if (open.remove(connection) && !closing && to != null) {
             // Do not report the member as lost if the connection was relayed, because it may be the relay that failed.
             if (!connection.orderly() && !connection.relayed()) {
+                if (to.isViewed(connection.peer())) {
+                    lost.add(connection.peer().id(), connection.wasReset());
+                }
                 to.lost(connection.peer());
             }
             to.disconnected(connection.peer());

@@ -18,6 +18,9 @@ final class DialAttempts {
     /** Maximum number of tracked addresses. */
     private static final int MAX_ADDRESSES = 4_096;
 
+    /** How long a refusal remains valid after the next attempt has become due. */
+    private static final long REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private final Map<InetSocketAddress, Dial> dials = new HashMap<>();
     private final Map<InetSocketAddress, DialResult> results = new ConcurrentHashMap<>();
     private final Map<InetSocketAddress, UUID> members = new ConcurrentHashMap<>();
@@ -114,6 +117,14 @@ final class DialAttempts {
         MemberConnection attempt = dial.connection;
         return dial.failures > 0
                 || (attempt != null && attempt.connecting() && attempt.createdNanos() - beforeNanos < 0);
+    }
+
+    /** Returns whether the last attempt to connect was refused, and is recent enough to describe the current process. */
+    boolean refuses(InetSocketAddress address) {
+        Dial dial = dials.get(address);
+        return dial != null
+                && result(address).outcome() == DialResult.Outcome.CONNECTION_REFUSED
+                && System.nanoTime() - dial.notBeforeNanos < REFUSAL_NANOS;
     }
 
     /** Records that the TCP connection is established but the peer has not responded yet. */

@@ -222,6 +222,7 @@ final class LinkMonitor {
         long now = System.nanoTime();
         long step = Math.min(now - checkedNanos, MAX_STEP_NANOS);
         checkedNanos = now;
+        connections.lost().expire(now - timeoutNanos);
         List<BrokenLink> relayed = new ArrayList<>();
         for (MemberConnection connection : connections.allOpen()) {
             if (connection.open()) {
@@ -309,12 +310,21 @@ final class LinkMonitor {
      * Returns null between two backends, which do not use relays.
      */
     private @Nullable Search search(UUID member, long now) {
-        if (own != Role.LOAD_BALANCER && !MemberAddress.isLoadBalancer(member)) {
+        if (!usesRelays(member)) {
             return null;
         }
         Search search = searches.computeIfAbsent(member, id -> new Search(now));
         search.neededNanos = now;
         return search;
+    }
+
+    private boolean usesRelays(UUID member) {
+        return own == Role.LOAD_BALANCER || MemberAddress.isLoadBalancer(member);
+    }
+
+    /** See {@link MemberNetwork#awaitsRelay}. May be called on any thread. */
+    boolean awaitsRelay(UUID member) {
+        return usesRelays(member) && connections.lost().isInDoubt(member);
     }
 
     private boolean isOver(UUID member, Search search, long now) {
@@ -332,9 +342,8 @@ final class LinkMonitor {
 
     private void advance(UUID member, Search search, long now) {
         InetSocketAddress address = search.address;
-        if (now == search.beganNanos
-                || now - search.nextNanos < 0
-                || (address != null && !connections.dials().failing(address, now - CONNECT_NANOS))) {
+        boolean dialling = address != null && !connections.dials().failing(address, now - CONNECT_NANOS);
+        if (now == search.beganNanos || now - search.nextNanos < 0 || (dialling && !awaitsRelay(member))) {
             return;
         }
         List<Relays.Route> routes = new ArrayList<>(search.routes.values());

@@ -57,6 +57,7 @@ final class MemberConnection {
     private long openedNanos;
     private long closedNanos;
     private boolean orderly;
+    private boolean ioFailed;
 
     /**
      * Creates a connection that is not open yet.
@@ -110,6 +111,11 @@ final class MemberConnection {
      */
     boolean mayAnswer() {
         return !peer().restricted() || answers.take(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+    }
+
+    /** Returns whether the connection ended with an I/O error, typically a TCP reset, rather than a normal close. */
+    boolean wasReset() {
+        return ioFailed || writer.hasFailed();
     }
 
     boolean writtenSinceRead() {
@@ -323,6 +329,7 @@ final class MemberConnection {
         LOG.debug("the connection with {} failed: {}", remote(), cause.toString());
         if (state == State.OPEN && cause instanceof IOException) {
             // Close the connection without reporting the peer, because an I/O error is not a protocol violation.
+            ioFailed = true;
             fail(result);
         } else if (state == State.OPEN) {
             bad("unexpected error on an open connection: " + cause.getClass().getSimpleName());

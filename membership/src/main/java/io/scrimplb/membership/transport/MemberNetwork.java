@@ -118,6 +118,11 @@ public final class MemberNetwork implements AutoCloseable {
         return member instanceof org.jgroups.util.UUID id ? links.quietMillis(MemberAddress.uuid(id)) : 0;
     }
 
+    /** Returns whether the connection to a member was just reset, and no third member has confirmed that it is gone. */
+    public boolean awaitsRelay(Address member) {
+        return member instanceof org.jgroups.util.UUID id && links.awaitsRelay(MemberAddress.uuid(id));
+    }
+
     /** Tests the link to a member that has not answered a heartbeat request. Must be called on the event loop. */
     public void missedHeartbeat(Address member) {
         if (member instanceof org.jgroups.util.UUID id) {

@@ -152,6 +152,11 @@ public final class NettyTransport extends TP {
         }
     }
 
+    /** Returns whether a suspected member may still be found through a relay. May be called on any thread. */
+    public boolean awaitsRelay(Address member) {
+        return viewed.size() > 2 && network.awaitsRelay(member);
+    }
+
     /** Returns the number of messages dropped because the receive queue was full. May be called on any thread. */
     public long overflowedMessages() {
         return overflowed.sum();

@@ -40,6 +40,7 @@ record RelayFrame(
         /** Opens a relayed connection. */
         OPEN,
         DATA,
+        /** Ends a relayed connection. As the answer to a probe, it means that the relay has lost the member too. */
         CLOSE
     }
 

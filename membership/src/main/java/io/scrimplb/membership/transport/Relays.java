@@ -58,6 +58,9 @@ final class Relays {
      */
     private static final int MAX_CIRCUITS = 1_024;
 
+    /** The circuit number of probes and their answers. */
+    private static final long PROBE_CIRCUIT = 0;
+
     /**
      * A dummy source address shared by all incoming relayed connections. When too many handshakes are pending, those
      * from the busiest address are closed first. A flood of relayed connections therefore evicts only other relayed
@@ -93,9 +96,9 @@ final class Relays {
         whenReached = listener;
     }
 
-    /** Tests whether {@code member} can be reached through {@code relay}. If it cannot, there is no answer. */
+    /** Tests whether {@code member} can be reached through {@code relay}. If it cannot, the relay answers only if it has evidence that the member is gone. */
     void probe(UUID relay, UUID member) {
-        send(relay, Frames.TO_RELAY, RelayFrame.of(Type.PROBE, member, 0));
+        send(relay, Frames.TO_RELAY, RelayFrame.of(Type.PROBE, member, PROBE_CIRCUIT));
     }
 
     /** Opens a connection on the route unless one exists. Returns whether a connection was opened. */
@@ -126,15 +129,21 @@ final class Relays {
             return Optional.empty();
         }
         InetSocketAddress address = connections.addressInView(frame.member());
+        if (frame.type() == Type.DATA || (frame.type() == Type.PROBE && isGone(frame.member(), address))) {
+            send(sender.id(), Frames.FROM_RELAY, RelayFrame.of(Type.CLOSE, frame.member(), frame.circuit()));
+        }
         if (frame.type() == Type.PROBE && fromLoadBalancer && !sender.restricted() && address != null) {
             // Have the caller connect to the destination. If this relay is a backend, it normally has no connection to
             // other backends.
             return Optional.of(address);
         }
-        if (frame.type() == Type.DATA) {
-            send(sender.id(), Frames.FROM_RELAY, RelayFrame.of(Type.CLOSE, frame.member(), frame.circuit()));
-        }
         return Optional.empty();
+    }
+
+    private boolean isGone(UUID member, @Nullable InetSocketAddress address) {
+        return connections.with(member) == null
+                && (connections.lost().contains(member)
+                        || (address != null && connections.dials().refuses(address)));
     }
 
     private boolean withinLimit(MemberConnection from) {
@@ -175,6 +184,8 @@ final class Relays {
             case CLOSE -> {
                 if (end != null) {
                     end.channel().abort();
+                } else if (frame.circuit() == PROBE_CIRCUIT) {
+                    connections.lost().confirm(frame.member());
                 }
             }
         }

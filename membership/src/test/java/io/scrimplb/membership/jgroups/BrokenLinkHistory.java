@@ -65,7 +65,6 @@ public final class BrokenLinkHistory implements Callable<List<String>> {
     private final List<Node> view = new ArrayList<>();
     private final List<String> events = new ArrayList<>();
     private boolean declaredRunningMemberDead;
-    private double lossRate;
     private int viewNumber;
 
     public BrokenLinkHistory(int seed) {
@@ -79,8 +78,7 @@ public final class BrokenLinkHistory implements Callable<List<String>> {
         start();
         if (random.nextInt(3) == 0) {
             record("packet loss");
-            lossRate = 0.05;
-            SimulatedHosts.setLossRate(lossRate);
+            SimulatedHosts.setLossRate(0.05);
         }
         // Backends do not depend on each other, so one end of the link is a load balancer.
         Node balancer = pick(running.stream().filter(node -> node.role == Role.LOAD_BALANCER));
@@ -108,7 +106,20 @@ public final class BrokenLinkHistory implements Callable<List<String>> {
         pass(SETTLE_MILLIS);
         check(view.equals(running), "a crashed member is still in the view");
         check(running.stream().allMatch(node -> node.network.brokenLinks().isEmpty()), "a relay is still in use");
+        checkKillIsDetectedQuickly();
         return events;
+    }
+
+    private void checkKillIsDetectedQuickly() {
+        SimulatedHosts.setLossRate(0);
+        pass(SETTLE_MILLIS);
+        Node victim = pick(running.stream());
+        victim.host.resetsOnClose = random.nextBoolean();
+        record(victim + " is killed" + (victim.host.resetsOnClose ? " with unread data" : ""));
+        running.remove(victim);
+        victim.host.crash(false);
+        pass(500);
+        check(view.equals(running), "a killed member was not removed within half a second");
     }
 
     private void start() throws Exception {
@@ -138,12 +149,6 @@ public final class BrokenLinkHistory implements Callable<List<String>> {
         (fault == Fault.REJECT ? to.host.rejectsFrom : to.host.dropsFrom).add(from.host);
         if (fault == Fault.DROP_BOTH_WAYS) {
             from.host.dropsFrom.add(to.host);
-        } else if (fault == Fault.REJECT) {
-            // A reset looks like a killed process, so the members have only half a second to find a relay. That is too
-            // short to survive a second fault, as failures.md says.
-            SimulatedHosts.setLossRate(0);
-            pass(SETTLE_MILLIS);
-            SimulatedHosts.setLossRate(lossRate);
         }
     }
 
@@ -159,6 +164,7 @@ public final class BrokenLinkHistory implements Callable<List<String>> {
         boolean losesPower = random.nextBoolean();
         record(node + (losesPower ? " loses power" : " is killed"));
         running.remove(node);
+        node.host.resetsOnClose = random.nextBoolean();
         node.host.crash(losesPower);
     }
 

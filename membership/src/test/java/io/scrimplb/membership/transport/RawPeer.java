@@ -234,6 +234,12 @@ public final class RawPeer implements AutoCloseable {
         return channel.closeFuture().await(millis, TimeUnit.MILLISECONDS);
     }
 
+    /** Ends the connection with a TCP reset, bypassing the closing message of TLS. */
+    void reset() {
+        channel.config().setOption(ChannelOption.SO_LINGER, 0);
+        channel.pipeline().firstContext().close();
+    }
+
     @Override
     public void close() {
         channel.close();

@@ -51,6 +51,7 @@ class RelaysTest {
     private MemberNetwork two;
     private RawPeer atOne;
     private RawPeer atTwo;
+    private volatile UUID viewed;
 
     /** What the relay makes of each frame from the first load balancer. */
     private Function<RelayFrame, List<RelayFrame>> tamper = List::of;
@@ -242,6 +243,20 @@ class RelaysTest {
         assertThat(atOne.closes(BEFORE_IDLE_TIMEOUT.toMillis())).isTrue();
     }
 
+    @Test
+    void resetLeavesAMemberInDoubtUntilARelayHasLostItToo() throws Exception {
+        one.setHeartbeats(BEFORE_IDLE_TIMEOUT.toMillis(), Duration.ofHours(1).toMillis());
+        RawPeer peer = connect(one, token(), Role.BACKEND);
+        var address = peer.address();
+        viewed = UUID.fromString(MemberAddress.id(address));
+
+        peer.reset();
+        await().until(() -> one.awaitsRelay(address));
+
+        atOne.frame(Frames.FROM_RELAY, RelayFrame.of(Type.CLOSE, viewed, 0).encode());
+        await().until(() -> !one.awaitsRelay(address));
+    }
+
     private static int passedOn(RawPeer from, RawPeer to) throws Exception {
         framesBeforePong(from);
         return framesBeforePong(to);
@@ -330,7 +345,7 @@ class RelaysTest {
         return network;
     }
 
-    /** Has no view, so that nobody dials the advertised addresses, which would work. */
+    /** Keeps the load balancers out of the view, so that nobody dials the advertised addresses, which would work. */
     private final class Recorder implements Connections.Events {
         @Override
         public void received(RemoteMember from, byte[] message) {
@@ -353,7 +368,7 @@ class RelaysTest {
 
         @Override
         public boolean isViewed(RemoteMember member) {
-            return false;
+            return member.id().equals(viewed);
         }
 
         @Override

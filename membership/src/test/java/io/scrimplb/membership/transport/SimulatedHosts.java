@@ -136,6 +136,9 @@ public final class SimulatedHosts {
         /** The hosts whose packets the firewall answers with a TCP reset. */
         public final Set<Host> rejectsFrom = new HashSet<>();
 
+        /** Whether closing a socket sends a reset, as it does when a process dies with unread data. */
+        public boolean resetsOnClose;
+
         final List<Channel> sockets = new ArrayList<>();
         InetSocketAddress address;
         Consumer<Channel> acceptor;

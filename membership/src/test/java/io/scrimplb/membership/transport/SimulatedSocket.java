@@ -18,6 +18,7 @@ import io.scrimplb.membership.transport.SimulatedHosts.Host;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -162,6 +163,7 @@ public final class SimulatedSocket extends AbstractChannel {
         acknowledged = Integer.MAX_VALUE;
         if (open) {
             open = false;
+            pipeline().fireExceptionCaught(new SocketException("Connection reset"));
             pipeline().fireChannelInactive();
             close();
         }
@@ -169,7 +171,9 @@ public final class SimulatedSocket extends AbstractChannel {
 
     @Override
     protected void doClose() {
-        if (isActive()) {
+        if (isActive() && host.resetsOnClose) {
+            reply(peer::reset);
+        } else if (isActive()) {
             send(FIN);
         }
         open = false;
