@@ -25,6 +25,9 @@ final class Rollout {
      */
     static final Duration FORGET = Duration.ofMinutes(10);
 
+    /** Durations that two load balancers have counted in ticks can differ by this much although they began together. */
+    private static final Duration TICK_ERROR = Duration.ofSeconds(2);
+
     private final String application;
     private RolloutSnapshot snapshot;
 
@@ -53,6 +56,12 @@ final class Rollout {
      * any new version during that time.
      */
     private boolean asking;
+
+    /** How long the current version has been serving here, including the time in which it was only a guess. */
+    private Duration servedFor = Duration.ZERO;
+
+    /** See {@link RolloutMessage#knownFor}. */
+    private Duration knownFor = Duration.ZERO;
 
     /** Whether there are changes to send to the other load balancers. */
     private boolean news;
@@ -83,6 +92,9 @@ final class Rollout {
             return false;
         }
         boolean changed = !next.plan().serving().equals(plan().serving());
+        if (!next.state().current().equals(state().current())) {
+            servedFor = Duration.ZERO;
+        }
         snapshot = next;
         confirmed |= snapshot.isOffered(state().current());
         if (plan().current().equals(state().current()) && !state().isGuess()) {
@@ -101,6 +113,10 @@ final class Rollout {
 
     /** Advances the timers and evaluates the canary, if there is one. */
     void tick(Duration elapsed, Rollouts.Traffic traffic, Instant now) {
+        knownFor = knownFor.plus(elapsed);
+        if (plan().serving().contains(state().current())) {
+            servedFor = servedFor.plus(elapsed);
+        }
         Reach before = reports.here();
         changeReports(() -> reports.tick(elapsed, application, plan(), traffic));
         news |= before != reports.here() || reports.isInDoubt();
@@ -162,12 +178,19 @@ final class Rollout {
     /** Merges a message from another load balancer. */
     void received(String from, RolloutMessage message) {
         RolloutState other = message.state();
+        ApplicationVersion before = state().current();
         if (other.equals(state())) {
             changeReports(() -> reports.received(from, message));
         } else {
             reports.received(from, message);
             RolloutState merged = state().merge(other);
-            apply(replan(merged.with(choose(other.choice(), merged))));
+            apply(replan(merged.with(choose(other.choice(), message.knownFor(), merged))));
+        }
+        // A choice that is adopted from a peer is only as well informed as that peer.
+        boolean adopted = !state().current().equals(before);
+        if (state().current().equals(other.current())
+                && (adopted || message.knownFor().compareTo(knownFor) > 0)) {
+            knownFor = message.knownFor();
         }
         CanaryTrial running = snapshot.trial();
         if (running != null && other.equals(state()) && message.evidence().isPresent()) {
@@ -202,7 +225,7 @@ final class Rollout {
      *
      * @param other the peer's choice
      */
-    private Choice choose(Choice other, RolloutState merged) {
+    private Choice choose(Choice other, Duration otherKnownFor, RolloutState merged) {
         Choice own = state().choice();
         boolean better = Choice.BETTER.compare(other, own) > 0;
         Choice winner = better ? other : own;
@@ -215,6 +238,14 @@ final class Rollout {
                     && !isStopped(loser, merged)
                     && runs(loser.version());
             return overruled ? new Choice(loser.version(), winner.at() + 1, loser.since()) : winner;
+        }
+        boolean uninformed = !other.version().equals(own.version())
+                && servedFor.minus(TICK_ERROR).compareTo(otherKnownFor) >= 0;
+        if (better && uninformed && other.since() != RolloutState.GUESSED && canServe(own, merged)) {
+            // Our version was already serving when the peer started with an empty disk. Date our choice before the
+            // peer's, so that it wins everywhere, whatever the clocks say.
+            news = true;
+            return new Choice(own.version(), own.at(), other.since() - 1);
         }
         if (better) {
             // Adopt the peer's choice, which takes precedence, unless its version is unusable and ours works. The peer
@@ -271,7 +302,8 @@ final class Rollout {
                 state(),
                 plan().serving(),
                 reports.here(),
-                Optional.ofNullable(snapshot.trial()).map(CanaryTrial::own));
+                Optional.ofNullable(snapshot.trial()).map(CanaryTrial::own),
+                knownFor);
     }
 
     /** Returns whether there are changes to send to the peers, and clears that flag. */

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.rollout;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,20 +11,25 @@ import java.util.Optional;
  * @param serving the versions to which the sender routes requests
  * @param reach whether those versions respond to the sender
  * @param evidence the sender's measurements since the state last changed; empty if no canary is being evaluated
+ * @param knownFor how far back the knowledge behind the sender's choice of the current version reaches, measured on a monotonic clock
  */
 public record RolloutMessage(
         String application,
         RolloutState state,
         List<ApplicationVersion> serving,
         Reach reach,
-        Optional<Evidence> evidence) {
+        Optional<Evidence> evidence,
+        Duration knownFor) {
+    /** The value of {@code knownFor} for saved state, whose age cannot be measured. */
+    public static final Duration ALWAYS = Duration.ofDays(36_500);
+
     public RolloutMessage {
         serving = List.copyOf(serving);
     }
 
     /** Creates a message that contains only the persistent state. */
     public RolloutMessage(String application, RolloutState state) {
-        this(application, state, List.of(), Reach.UNKNOWN, Optional.empty());
+        this(application, state, List.of(), Reach.UNKNOWN, Optional.empty(), ALWAYS);
     }
 
     /**

@@ -382,6 +382,21 @@ class RolloutsTest {
         assertThat(List.of(a.roles(), b.roles())).containsOnly("2.4.2 waiting, 2.5.1 serving");
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 0", "60, 0", "1, 24", "60, 24"})
+    void aLoadBalancerThatStartedAloneWithAnEmptyDiskDoesNotChangeTheVersion(int secondsApart, int hoursBehind) {
+        a.sees("1.0.0", "2.0.0").pass(Duration.ofSeconds(5));
+        b.now = a.now.minus(Duration.ofHours(hoursBehind));
+        b.sees("2.0.0").pass(Duration.ofSeconds(secondsApart));
+        a.pass(Duration.ofSeconds(secondsApart));
+
+        b.sees("1.0.0", "2.0.0").meet(a);
+        assertThat(a.roles()).isEqualTo("1.0.0 serving, 2.0.0 waiting");
+
+        b.meet(a);
+        assertThat(List.of(a.roles(), b.roles())).containsOnly("1.0.0 serving, 2.0.0 waiting");
+    }
+
     @Test
     void aLoadBalancerThatWasCutOffFromTheOldVersionDoesNotEndItForAll() {
         a.sees("2.4.2").sees("2.4.2", "2.5.1").pass(Duration.ofMinutes(5));

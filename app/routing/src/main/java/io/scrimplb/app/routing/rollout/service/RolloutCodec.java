@@ -10,6 +10,7 @@ import io.scrimplb.app.routing.rollout.RolloutState.Mark;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonBindingException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -45,7 +46,8 @@ final class RolloutCodec {
             List<MarkedVersion> rollBacks,
             Reach reach,
             List<ApplicationVersion> serving,
-            Optional<RolloutMessage.Evidence> evidence) {
+            Optional<RolloutMessage.Evidence> evidence,
+            Optional<Duration> knownFor) {
         RolloutMessage toMessage() {
             RolloutState state = new RolloutState(
                     Math.max(0, decidedAt),
@@ -53,7 +55,8 @@ final class RolloutCodec {
                     new RolloutState.Step(canary, Math.max(0, step), stepAt),
                     MarkedVersion.toMap(marks),
                     MarkedVersion.toMap(rollBacks));
-            return new RolloutMessage(application, state, serving, reach, evidence);
+            return new RolloutMessage(
+                    application, state, serving, reach, evidence, knownFor.orElse(RolloutMessage.ALWAYS));
         }
     }
 
@@ -110,7 +113,10 @@ final class RolloutCodec {
                 MarkedVersion.listOf(state.rollBacks()),
                 message.reach(),
                 message.serving(),
-                message.evidence()));
+                message.evidence(),
+                message.knownFor().compareTo(RolloutMessage.ALWAYS) < 0
+                        ? Optional.of(message.knownFor())
+                        : Optional.empty()));
     }
 
     static List<RolloutMessage> read(String lines) {

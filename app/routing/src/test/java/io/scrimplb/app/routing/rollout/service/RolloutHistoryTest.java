@@ -93,9 +93,9 @@ class RolloutHistoryTest {
             site = new SimulatedSite(seed, "1.0.0", "2.0.0", "2.0.1", "3.0.0");
             fleet = site.fleet;
             undisturbed = seed % 4 == 0;
-            // Real load balancers always announce themselves. One history in four covers announcements that are
+            // Real load balancers always announce themselves. One history in three covers announcements that are
             // delayed.
-            site.balancersAnnounce = seed % 4 != 3;
+            site.balancersAnnounce = seed % 3 != 0;
             mayWipe = fleet.random.nextBoolean();
         }
 

@@ -67,7 +67,12 @@ class SavedRolloutsTest {
                 new RolloutMessage.Evidence(NEW, VersionSample.EMPTY, new VersionSample(10, 1, latencies), true);
 
         VersionSample canary = RolloutCodec.read(RolloutCodec.write(new RolloutMessage(
-                        "catalog", STATE, List.of(), RolloutMessage.Reach.UNKNOWN, Optional.of(sent))))
+                        "catalog",
+                        STATE,
+                        List.of(),
+                        RolloutMessage.Reach.UNKNOWN,
+                        Optional.of(sent),
+                        RolloutMessage.ALWAYS)))
                 .get(0)
                 .evidence()
                 .orElseThrow()

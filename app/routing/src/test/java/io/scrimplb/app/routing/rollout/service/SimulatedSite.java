@@ -53,7 +53,7 @@ final class SimulatedSite {
 
     /**
      * Whether the load balancers' own empty announcements arrive. Without them a registry never settles, so even a single
-     * version is only a guess for its first 15 seconds, and gives way to the choice of any other load balancer.
+     * version is only a guess for its first 15 seconds.
      */
     boolean balancersAnnounce;
 
