@@ -19,7 +19,7 @@ class BrokenLinkHistoryTest {
     @Test
     void membersStayTogetherWhileAThirdMemberReachesBoth() throws Exception {
         int first = Integer.getInteger("scrimp.test.seed", 0);
-        int count = Integer.getInteger("scrimp.histories", TestSize.of(100, 1_000));
+        int count = Integer.getInteger("scrimp.histories", TestSize.of(300, 1_000));
         List<String> failures = new ArrayList<>();
         for (int seed = first; seed < first + count; seed++) {
             try {
