@@ -3,7 +3,7 @@ import * as actions from './actions.js';
 import { applicationPath, withQuery } from './api.js';
 import { TrafficCard, UsageCard } from './charts.js';
 import { RecentEvents } from './events.js';
-import { ago, availability, capital, count, date, duration, list, localTimes, moment, percent, plural } from './format.js';
+import { ago, availability, capital, count, date, duration, list, moment, percent, plural, sentence } from './format.js';
 import { isHttp, Problems, Protection, Routes, stateOf, Totals, unitOf } from './overview.js';
 import { RequestList } from './requests.js';
 import { applicationLink, Card, html, lines, Mark, named, pace, Page, Pending, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
@@ -83,7 +83,7 @@ function Certificate({ domain }) {
   const found = data?.certificates.find(one => one.hosts.includes(domain)) ?? data?.certificates.find(one => one.hosts.includes(wildcard));
   if (!data) return null;
   const state = !found ? 'has no certificate' : found['not-after'] ? `has a certificate valid until ${date(found['not-after'])}` : 'is waiting for its certificate';
-  return html`<p>${domain} <a href=${withQuery('#/certificates', { filter: found?.name })}>${state}</a>. ${found?.problem && localTimes(found.problem)}</p>`;
+  return html`<p>${domain} <a href=${withQuery('#/certificates', { filter: found?.name })}>${state}</a>. ${found?.problem && sentence(found.problem)}</p>`;
 }
 
 /** Where the application is defined, the certificates of its first domains, and each setting with its origin. */

@@ -51,6 +51,9 @@ export const list = names => names.length < 2 ? names.join('') : `${names.slice(
 export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 export const words = text => text.split(/[\s,]+/).filter(Boolean);
 
+/** A line of the API as a sentence. A name at its start keeps its case. */
+export const sentence = text => localTimes(text).replace(/^(the|it|its|an?|no|this|all|there|they)\b(?![-.:])/, capital).replace(/([^.?!])$/, '$1.');
+
 /** What a shell takes as one word. */
 export const quoted = text => /^[\w.,:@=/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 

@@ -2,7 +2,7 @@
 import { renew, revoke } from './actions.js';
 import { send, withQuery } from './api.js';
 import { ask, change } from './changes.js';
-import { capital, count, date, localTimes, moment, plural, words } from './format.js';
+import { capital, count, date, moment, plural, sentence, words } from './format.js';
 import { acmeStep, Terms } from './settings.js';
 import {
   Field, Filter, html, lines, named, Page, Pending, Select, Shared, Table, useCanChange, useContext, useResource, useSettled,
@@ -44,7 +44,7 @@ export function CertificatesPage({ route: { query: { filter } } }) {
         more=${answer => answer.count > ROWS && html`<p class="dim">These are the first of ${count(answer.count)}. Use the filter to find the others.</p>`}
         columns=${[
     ['Certificate', one => named(mark(one), one.name, others(one).length > 0 && html`<small>${others(one).slice(0, 10).join(', ')}</small>`,
-      one.problem && html`<small class=${mark(one)}>${localTimes(one.problem)}</small>`)],
+      one.problem && html`<small class=${mark(one)}>${sentence(one.problem)}</small>`)],
     ['Source', one => SOURCES[one.source] ?? capital(one.source)],
     ['Valid until', one => !one['not-after'] ? 'Not issued yet'
       : lines(date(one['not-after']), daysLeft(one) < 0 ? 'expired' : `${plural(daysLeft(one), 'day')} left`)],

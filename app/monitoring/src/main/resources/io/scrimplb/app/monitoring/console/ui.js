@@ -1,6 +1,6 @@
 // The parts from which all pages are made. Preact treats every text as text, so nothing that another machine says becomes markup.
 import { read, withQuery } from './api.js';
-import { localTimes } from './format.js';
+import { sentence } from './format.js';
 
 export const { render } = preact;
 export const { useContext, useEffect, useRef, useState } = preactHooks;
@@ -119,7 +119,7 @@ export function Page({ title, lead, tools, children }) {
     ${children}`;
 }
 
-export const Failure = ({ error }) => error && html`<p class="failure" role="alert">${localTimes(error.message)}</p>`;
+export const Failure = ({ error }) => error && html`<p class="failure" role="alert">${sentence(error.message)}</p>`;
 
 /** Stands in for a resource that has no data yet. */
 export const Pending = ({ of }) => of.error ? html`<${Failure} error=${of.error} />` : html`<p class="none">Loading…</p>`;
@@ -232,7 +232,7 @@ export function Notice() {
   }, [notice]);
   return html`
     <div id="notice" role="status">${notice && html`
-      <p>${localTimes(notice.text)}</p>
+      <p>${sentence(notice.text)}</p>
       ${notice.undo && html`<button type="button" onClick=${notice.undo}>Undo</button>`}
       <button type="button" onClick=${() => setNotice(null)}>Close</button>`}
     </div>`;
